@@ -2,16 +2,16 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkKey, findStaleReads, inferModel, MODELS, pair, verifyWitness } from './index.ts';
 import type { HistoryEvent, KeyVerdict, Operation } from './index.ts';
-import { compile } from './engines/wgl/problem.ts';
-import { Search } from './engines/wgl/wgl.ts';
+import { compileSearchProblem } from './engines/wgl/problem.ts';
+import { WglSearch } from './engines/wgl/wgl.ts';
 import { isLinearizableByBruteForce } from './testing/brute-force.ts';
 import { defined } from './assert.ts';
 import { Table } from './history/table.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from './testing/generate.ts';
-import { runs } from './testing/runs.ts';
+import { scaleRuns } from './testing/runs.ts';
 
-const RUNS = runs(4_000);
-const DAMAGED = { read: true, get: true, cas: true };
+const RUNS = scaleRuns(4_000);
+const CORRUPTIBLE_FUNCTIONS = { read: true, get: true, cas: true };
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
 function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
@@ -24,11 +24,13 @@ function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
  * Generates a history and swaps in results from other operations, which makes about half of the
  * histories non-linearizable in arbitrary ways.
  */
-function damaged(options: GenerateOptions, changes: number): readonly Operation[] {
+function generateCorrupted(options: GenerateOptions, changes: number): readonly Operation[] {
   const operations = [...operationsOf(generateHistory(options))];
   const random = mulberry32(options.seed + 1);
   for (let i = 0; i < changes; i++) {
-    const certain = operations.filter((each) => each.outcome === 'ok' && each.f in DAMAGED);
+    const certain = operations.filter(
+      (each) => each.outcome === 'ok' && each.f in CORRUPTIBLE_FUNCTIONS,
+    );
     const chosen = certain[Math.floor(random() * certain.length)];
     const at = operations.findIndex((each) => each === chosen);
     const other = operations[Math.floor(random() * operations.length)];
@@ -58,7 +60,7 @@ function longHistory(model: GenerateOptions['model']): fc.Arbitrary<readonly Ope
       hasAppends: fc.boolean(),
       changes: fc.integer({ min: 0, max: 2 }),
     })
-    .map(({ changes, ...options }) => damaged({ ...options, model }, changes));
+    .map(({ changes, ...options }) => generateCorrupted({ ...options, model }, changes));
 }
 
 function smallHistory(model: GenerateOptions['model']): fc.Arbitrary<readonly Operation[]> {
@@ -74,7 +76,7 @@ function smallHistory(model: GenerateOptions['model']): fc.Arbitrary<readonly Op
       hasAppends: fc.boolean(),
       changes: fc.integer({ min: 0, max: 8 }),
     })
-    .map(({ changes, ...options }) => damaged({ ...options, model }, changes));
+    .map(({ changes, ...options }) => generateCorrupted({ ...options, model }, changes));
 }
 
 describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
@@ -88,7 +90,9 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
         if (operations.some((each) => each.outcome === 'info')) seen.crashed++;
         if (operations.some((each) => !each.applied)) seen.observed++;
         const found = [true, false].map((isLookingAhead) => {
-          const search = new Search(compile(Table.of(operations), model), { isLookingAhead });
+          const search = new WglSearch(compileSearchProblem(Table.of(operations), model), {
+            isLookingAhead,
+          });
           return search.advance(Infinity)?.type === 'linearizable';
         });
         expect(found).toEqual([expected, expected]);
@@ -107,9 +111,9 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
       fc.property(longHistory(name), (operations) => {
         const expected = isLinearizableByBruteForce(operations);
         seen[expected ? 'valid' : 'invalid']++;
-        expect(new Search(compile(Table.of(operations), model)).advance(Infinity)?.type).toBe(
-          expected ? 'linearizable' : 'not-linearizable',
-        );
+        expect(
+          new WglSearch(compileSearchProblem(Table.of(operations), model)).advance(Infinity)?.type,
+        ).toBe(expected ? 'linearizable' : 'not-linearizable');
       }),
       { numRuns: 400 },
     );
@@ -120,7 +124,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
     fc.assert(
       fc.property(smallHistory(name), (operations) => {
         const verdict = checkKey(operations, model, UNLIMITED);
-        expect(evidenceIsWrong(operations, verdict)).toBeUndefined();
+        expect(findEvidenceError(operations, verdict)).toBeUndefined();
       }),
       { numRuns: RUNS / 2 },
     );
@@ -171,7 +175,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
 });
 
 /** Verifies a verdict's evidence by brute force and returns a description of any error. */
-function evidenceIsWrong(
+function findEvidenceError(
   operations: readonly Operation[],
   verdict: KeyVerdict,
 ): string | undefined {

@@ -1,7 +1,7 @@
 import { decideTable } from './engines/auto.ts';
-import { finish, type Step } from './engines/run.ts';
+import { runToCompletion, type Step } from './engines/run.ts';
 import { collectEvidence } from './evidence/collect.ts';
-import { idsOf } from './evidence/stuck.ts';
+import { rowsToIds } from './evidence/stuck.ts';
 import type { Operation } from './history/history.ts';
 import type { Model } from './models/model.ts';
 import { Cursor, NEVER, Table, type Columns } from './history/table.ts';
@@ -118,7 +118,7 @@ export function* decideKey(
     return { ...common, valid: 'unknown', engine, reason, progress };
   }
   if (decided.type === 'linearizable') {
-    return { ...common, valid: true, engine, witness: idsOf(table, decided.order) };
+    return { ...common, valid: true, engine, witness: rowsToIds(table, decided.order) };
   }
   yield 'refuted';
   const evidence = yield* collectEvidence(table, model, budget, decided);
@@ -139,7 +139,7 @@ export function checkKey(
   budget: Budget,
   options: DecideOptions = {},
 ): KeyVerdict {
-  return finish(decideKey(history, model, budget, options));
+  return runToCompletion(decideKey(history, model, budget, options));
 }
 
 /**

@@ -4,4 +4,4 @@ export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
 export { canonicalJson, listOf } from './history/json.ts';
-export { refusedOn } from './history/failed.ts';
+export { failedRowsOfKey } from './history/failed.ts';

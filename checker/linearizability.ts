@@ -1,6 +1,6 @@
 // The exports of `gong/checker` except the isolation checker, which register checks need not load.
-export { beginParts, operationsOf, type BegunPart } from './initial-state/begin-parts.ts';
-export type { Beginning, Beginnings, FirstOperation } from './initial-state/beginning.ts';
+export { beginParts, operationsOf, type BegunPart } from './initial-state/prepend-setup.ts';
+export type { Beginning, Beginnings, FirstOperation } from './initial-state/setup.ts';
 export {
   checkHistory,
   checkKey,
@@ -24,7 +24,7 @@ export type { ColumnHistory } from './history/column-pairing.ts';
 export { spread, withoutDrains, type MalformedDrain, type Undrained } from './history/drains.ts';
 export { queueElements, type QueueElements } from './elements/queue-elements.ts';
 export { setElements, type Latencies, type SetElements } from './elements/set-elements.ts';
-export type { SomeElements } from './elements/some.ts';
+export type { SomeElements } from './elements/element-count.ts';
 export { ENGINES } from './engines/auto.ts';
 export type { Slice, Step } from './engines/run.ts';
 export {
@@ -34,7 +34,7 @@ export {
   type InstantForm,
   type Source,
 } from './evidence/phrases.ts';
-export { sentenceOf, staleSentence } from './evidence/sentence.ts';
+export { sentenceOf, staleSentence } from './evidence/explanation.ts';
 export { findStaleReads, type StaleRead } from './evidence/stale-read.ts';
 export { GRACE_NS, within, withGrace } from './engines/run.ts';
 export { verifyInSlices, verifyWitness } from './evidence/verify-witness.ts';
@@ -50,7 +50,7 @@ export type {
 export type { EventOrder } from './format/event-order.ts';
 export type { InputError } from './format/entries.ts';
 export type { DateOrder } from './format/dates.ts';
-export { TIME_UNITS, type TimeUnit } from './format/instants.ts';
+export { TIME_UNITS, type TimeUnit } from './format/timestamps.ts';
 export type { Mapping } from './format/mapping.ts';
 export {
   detectFormat,
@@ -135,7 +135,7 @@ export {
   type Columns,
   type ColumnsSnapshot,
 } from './history/table.ts';
-export { plainTexts, withPlainTexts } from './history/plain-texts.ts';
+export { plainTexts, withPlainTexts } from './history/stringify-values.ts';
 export { processNameOf, type FurtherProcesses } from './history/process-names.ts';
 export { Values, type ValuesSnapshot } from './history/values.ts';
 export {

@@ -9,11 +9,11 @@ const value = fc.oneof(
   fc.constantFrom<Json>('a', -1, 1.5, 2 ** 40, true, [], [1], [1, 2], [null, 1], [1, null], {}),
 );
 
-function operation(parts: Partial<Operation>, at: number): Operation {
+function operation(overrides: Partial<Operation>, at: number): Operation {
   const times = { invoke: 2 * at, return: 2 * at + 1, invokeTime: at, returnTime: at };
   const names = { key: 'k', node: undefined, servedBy: undefined };
-  const usual = { f: 'read', input: null, output: null, outcome: 'ok' as const, applied: true };
-  const its = { ...usual, id: 2 * at, process: 0, ...names, ...times, ...parts };
+  const defaults = { f: 'read', input: null, output: null, outcome: 'ok' as const, applied: true };
+  const its = { ...defaults, id: 2 * at, process: 0, ...names, ...times, ...overrides };
   return its.outcome === 'info' ? { ...its, return: Infinity, returnTime: Infinity } : its;
 }
 
@@ -26,31 +26,33 @@ describe.each([...MODELS.values()])('$name', (model) => {
       isCrashed: fc.boolean(),
       applied: fc.boolean(),
     })
-    .map(({ isCrashed, ...parts }): Partial<Operation> =>
-      isCrashed ? { ...parts, outcome: 'info', output: null, applied: true } : parts,
+    .map(({ isCrashed, ...overrides }): Partial<Operation> =>
+      isCrashed ? { ...overrides, outcome: 'info', output: null, applied: true } : overrides,
     );
 
   test('the model validates all small integers alike', () => {
     fc.assert(
-      fc.property(some, integer, (parts, other) => {
+      fc.property(some, integer, (overrides, other) => {
         const isWrong = (each: Partial<Operation>): boolean =>
           model.malformed(operation(each, 0)) !== undefined;
         const isAlike = (each: Json | undefined): boolean =>
           Number.isInteger(each) && Number(each) >= 0 && Number(each) < 2 ** 30;
-        const input = isAlike(parts.input) ? other : (parts.input ?? null);
-        const output = isAlike(parts.output) ? other : (parts.output ?? null);
-        expect(isWrong({ ...parts, input, output })).toBe(isWrong(parts));
+        const input = isAlike(overrides.input) ? other : (overrides.input ?? null);
+        const output = isAlike(overrides.output) ? other : (overrides.output ?? null);
+        expect(isWrong({ ...overrides, input, output })).toBe(isWrong(overrides));
       }),
     );
   });
 
   test('findMalformed finds the same operation in columns as in an array of operations', () => {
     const found = { malformed: 0, none: 0 };
-    const wellFormed = some.filter((parts) => model.malformed(operation(parts, 0)) === undefined);
+    const wellFormed = some.filter(
+      (overrides) => model.malformed(operation(overrides, 0)) === undefined,
+    );
     const many = fc.array(fc.oneof({ weight: 20, arbitrary: wellFormed }, some), { maxLength: 20 });
     fc.assert(
-      fc.property(many, (parts) => {
-        const operations = parts.map(operation);
+      fc.property(many, (overrides) => {
+        const operations = overrides.map(operation);
         const wrong = findMalformed(operations, model);
         expect(findMalformed(columnsOf(operations), model)).toEqual(wrong);
         found[wrong === undefined ? 'none' : 'malformed']++;

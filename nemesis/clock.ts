@@ -1,12 +1,12 @@
 import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Moment, SeenFault } from '../src/contracts/machine.ts';
+import type { ObservationMoment, ObservedFault } from '../src/contracts/machine.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { lookAt, ofEveryVictim } from './evidence.ts';
-import { type FaultValue, nanosecondsIn, victimsIn } from './fault-value.ts';
+import { lastObservation, checkEveryVictim } from './evidence.ts';
+import { type FaultValue, readNanoseconds, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Clock jumps range from an operator's mistake (10 s) to a dead clock battery (30 days). */
@@ -22,12 +22,12 @@ const clockJumped: Evidence = {
   name: 'clock-jumped',
   service: 'kept',
   missing: (fault) =>
-    ofEveryVictim(fault, (node) => {
-      const askedNs = jumpIn(fault.value);
-      const aheadNs = (moment: Moment): number | null | undefined =>
-        lookAt(fault, 'clock', node, moment)?.aheadNs;
+    checkEveryVictim(fault, (node) => {
+      const requestedNs = readJumpNs(fault.value);
+      const aheadNs = (moment: ObservationMoment): number | null | undefined =>
+        lastObservation(fault, 'clock', node, moment)?.aheadNs;
       const beforeNs = aheadNs('before');
-      const wrong = (moment: Moment, expectedNs: number): string | undefined => {
+      const wrong = (moment: ObservationMoment, expectedNs: number): string | undefined => {
         const found = aheadNs(moment);
         if (typeof beforeNs !== 'number' || typeof found !== 'number') {
           return 'could not be read';
@@ -35,11 +35,11 @@ const clockJumped: Evidence = {
         const movedNs = found - beforeNs;
         return Math.abs(movedNs - expectedNs) <= CLOCK_ERROR_NS
           ? undefined
-          : `moved by ${signed(movedNs)}`;
+          : `moved by ${formatSigned(movedNs)}`;
       };
-      const inForce = wrong('in-force', askedNs);
+      const inForce = wrong('in-force', requestedNs);
       if (inForce !== undefined) {
-        return `the clock of ${node} to move by ${signed(askedNs)}, but it ${inForce}`;
+        return `the clock of ${node} to move by ${formatSigned(requestedNs)}, but it ${inForce}`;
       }
       // Until the fault is healed, there is no post-heal observation.
       const healed = aheadNs('healed') === undefined ? undefined : wrong('healed', 0);
@@ -47,7 +47,7 @@ const clockJumped: Evidence = {
     }),
   seen: (fault) =>
     fault.victims.flatMap((node) => {
-      const aheadNs = lookAt(fault, 'clock', node, 'in-force')?.aheadNs ?? undefined;
+      const aheadNs = lastObservation(fault, 'clock', node, 'in-force')?.aheadNs ?? undefined;
       if (aheadNs === undefined) return [];
       const side = aheadNs < 0 ? 'behind' : 'ahead';
       return [`the clock of ${node} was ${formatDuration(Math.abs(aheadNs))} ${side}`];
@@ -71,12 +71,12 @@ export const clock: Nemesis = {
   }),
   inject,
   healAll: async (cluster) => cluster.clocks?.healAll(),
-  check: ({ value }) => void jumpIn(value),
+  check: ({ value }) => void readJumpNs(value),
 };
 
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<SeenFault> {
+async function inject(cluster: Cluster, fault: ResolvedFault): Promise<ObservedFault> {
   const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
-  return clocks.jump(victimsIn(cluster, clock.kind, fault), jumpIn(fault.value));
+  return clocks.jump(requireVictims(cluster, clock.kind, fault), readJumpNs(fault.value));
 }
 
 /** Draws a jump with a log-uniform size and a random direction. */
@@ -85,15 +85,15 @@ function drawJump(random: Random): number {
   return random.pick([1, -1]) * seconds * SECOND;
 }
 
-function jumpIn(value: FaultValue): number {
+function readJumpNs(value: FaultValue): number {
   const within = (min: number, max: number): number =>
-    nanosecondsIn(clock.kind, value, { name: 'aheadNs', min, max });
+    readNanoseconds(clock.kind, value, { name: 'aheadNs', min, max });
   // A shorter jump would be indistinguishable from the measurement error.
   return within(-JUMP_NS_MAX, JUMP_NS_MAX) < 0
     ? within(-JUMP_NS_MAX, -JUMP_S.min * SECOND)
     : within(JUMP_S.min * SECOND, JUMP_NS_MAX);
 }
 
-function signed(ns: number): string {
+function formatSigned(ns: number): string {
   return `${ns < 0 ? '-' : '+'}${formatDuration(Math.abs(ns))}`;
 }

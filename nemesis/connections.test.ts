@@ -10,7 +10,7 @@ import { fakeTarget } from '../src/clusters/local/testdata/fake-target.ts';
 import type { Link, NodeId } from '../src/contracts/names.ts';
 import { defined } from '../src/lib/assert.ts';
 import { makeRandom } from '../src/lib/prng.ts';
-import { linksIn } from './fault-value.ts';
+import { readLinks } from './fault-value.ts';
 import { partition } from './partition.ts';
 
 // The timeout is generous so that a busy machine does not fail the test.
@@ -36,13 +36,15 @@ async function launch(nodes: number): Promise<LocalCluster> {
   return cluster;
 }
 
-async function ask(cluster: LocalCluster, node: NodeId, path: string): Promise<FakeStatus> {
+async function fetchStatus(cluster: LocalCluster, node: NodeId, path: string): Promise<FakeStatus> {
   return (await (await fetch(cluster.url(node) + path)).json()) as FakeStatus;
 }
 
 async function statuses(cluster: LocalCluster): Promise<ReadonlyMap<NodeId, FakeStatus>> {
   const { nodes } = cluster;
-  const all = nodes.map(async (node) => [node, await ask(cluster, node, '/status')] as const);
+  const all = nodes.map(
+    async (node) => [node, await fetchStatus(cluster, node, '/status')] as const,
+  );
   return new Map(await Promise.all(all));
 }
 
@@ -63,7 +65,7 @@ class Messages {
     const messages = new Messages(cluster, links, name);
     messages.#heldBefore = await messages.#heldBytes();
     const send = (link: Link): Promise<unknown> =>
-      ask(
+      fetchStatus(
         cluster,
         link.from,
         `/send?to=${link.to}&text=${encodeURIComponent(messages.#textOf(link))}`,
@@ -103,7 +105,7 @@ class Messages {
 /** The nodes that each node reached, including itself. */
 type Reached = ReadonlyMap<NodeId, readonly NodeId[]>;
 
-interface Seen {
+interface Connectivity {
   readonly nodes: readonly NodeId[];
   readonly victims: readonly NodeId[];
   readonly reached: Reached;
@@ -112,13 +114,13 @@ interface Seen {
 const isQuorum = (some: readonly NodeId[], nodes: readonly NodeId[]): boolean =>
   some.length > nodes.length / 2;
 
-function victimsAreAlone({ nodes, victims, reached }: Seen): void {
+function victimsAreAlone({ nodes, victims, reached }: Connectivity): void {
   const others = nodes.filter((node) => !victims.includes(node));
   for (const node of victims) expect(reached.get(node)).toEqual([node]);
   for (const node of others) expect(reached.get(node)).toEqual(others);
 }
 
-function twoSides({ nodes, victims, reached }: Seen): void {
+function twoSides({ nodes, victims, reached }: Connectivity): void {
   const others = nodes.filter((node) => !victims.includes(node));
   expect(isQuorum(others, nodes)).toBe(true);
   for (const node of nodes) {
@@ -127,7 +129,7 @@ function twoSides({ nodes, victims, reached }: Seen): void {
 }
 
 /** The connectivity that each partition shape guarantees, checked by message delivery alone. */
-const PROMISES: Readonly<Record<string, (seen: Seen) => void>> = {
+const CONNECTIVITY_CHECKS: Readonly<Record<string, (seen: Connectivity) => void>> = {
   one: victimsAreAlone,
   minority: victimsAreAlone,
   leader: victimsAreAlone,
@@ -164,7 +166,7 @@ const PROMISES: Readonly<Record<string, (seen: Seen) => void>> = {
 };
 
 test('every partition shape has a connectivity check in this file', () => {
-  expect(Object.keys(PROMISES).toSorted()).toEqual(
+  expect(Object.keys(CONNECTIVITY_CHECKS).toSorted()).toEqual(
     partition.shapes.map(({ shape }) => shape).toSorted(),
   );
 });
@@ -172,7 +174,11 @@ test('every partition shape has a connectivity check in this file', () => {
 /**
  * Injects one partition shape into a cluster in which only some node pairs are already connected.
  */
-async function tryShape(cluster: LocalCluster, shapeName: string, seed: string): Promise<Seen> {
+async function tryShape(
+  cluster: LocalCluster,
+  shapeName: string,
+  seed: string,
+): Promise<Connectivity> {
   const { nodes } = cluster;
   const shape = partition.shapes.find((one) => one.shape === shapeName);
   const resolved = shape?.resolve({ nodes, voters: nodes, leader: nodes[1] }, makeRandom(seed));
@@ -199,7 +205,7 @@ async function tryShape(cluster: LocalCluster, shapeName: string, seed: string):
     });
     const [arrived, held] = [await during.arrived(), await during.held()];
     expect(arrived.filter((link) => held.includes(link))).toEqual([]);
-    const isCut = new Set(linksIn('partition', fault.value).map(textOf));
+    const isCut = new Set(readLinks('partition', fault.value).map(textOf));
     expect(held.map(textOf)).toEqual(pairs.map(textOf).filter((text) => isCut.has(text)));
     for (const node of nodes) {
       const heard = arrived.filter(({ from }) => from === node).map(({ to }) => to);
@@ -228,7 +234,7 @@ test.for(
   async ({ count, shapes }) => {
     const cluster = await launch(count);
     for (const shape of shapes) {
-      const promise = defined(PROMISES[shape], `a connectivity check for ${shape}`);
+      const promise = defined(CONNECTIVITY_CHECKS[shape], `a connectivity check for ${shape}`);
       promise(await tryShape(cluster, shape, shape));
     }
   },

@@ -1,11 +1,11 @@
 import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
-import type { SeenFault } from '../src/contracts/machine.ts';
+import type { ObservedFault } from '../src/contracts/machine.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { lookAt, MORE_REQUESTS, ofEveryVictim } from './evidence.ts';
-import { type FaultValue, integerIn, victimsIn } from './fault-value.ts';
+import { lastObservation, MORE_REQUESTS, checkEveryVictim } from './evidence.ts';
+import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 const PERCENT = { min: 2, max: 10 };
@@ -15,22 +15,24 @@ const cpuThrottled: Evidence = {
   name: 'cpu-throttled',
   service: 'slow',
   missing: (fault) =>
-    ofEveryVictim(fault, (node) =>
-      stoodStillNs(fault, node) > 0
+    checkEveryVictim(fault, (node) =>
+      measureThrottledNs(fault, node) > 0
         ? undefined
         : `${node} to be throttled, but it stayed below its CPU limit; ${MORE_REQUESTS}`,
     ),
   seen: (fault) =>
     fault.victims.flatMap((node) =>
-      lookAt(fault, 'shortage', node, 'in-force') === undefined
+      lastObservation(fault, 'shortage', node, 'in-force') === undefined
         ? []
-        : [`${node} was throttled for ${formatDuration(Math.max(0, stoodStillNs(fault, node)))}`],
+        : [
+            `${node} was throttled for ${formatDuration(Math.max(0, measureThrottledNs(fault, node)))}`,
+          ],
     ),
 };
 
-function stoodStillNs(fault: InjectedFault, node: string): number {
-  const beforeNs = lookAt(fault, 'shortage', node, 'before')?.throttledNs ?? 0;
-  return (lookAt(fault, 'shortage', node, 'in-force')?.throttledNs ?? 0) - beforeNs;
+function measureThrottledNs(fault: InjectedFault, node: string): number {
+  const beforeNs = lastObservation(fault, 'shortage', node, 'before')?.throttledNs ?? 0;
+  return (lastObservation(fault, 'shortage', node, 'in-force')?.throttledNs ?? 0) - beforeNs;
 }
 
 /**
@@ -53,14 +55,17 @@ export const cpu: Nemesis = {
   }),
   inject,
   healAll: async (cluster) => cluster.resources?.healAll(),
-  check: ({ value }) => void percentIn(value),
+  check: ({ value }) => void readPercent(value),
 };
 
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<SeenFault> {
+async function inject(cluster: Cluster, fault: ResolvedFault): Promise<ObservedFault> {
   const resources = defined(cluster.resources, 'the cpu fault requires resource control');
-  return resources.limitCpu(victimsIn(cluster, cpu.kind, fault), percentIn(fault.value) / 100);
+  return resources.limitCpu(
+    requireVictims(cluster, cpu.kind, fault),
+    readPercent(fault.value) / 100,
+  );
 }
 
-function percentIn(value: FaultValue): number {
-  return integerIn(cpu.kind, value, { name: 'percent', min: 1, max: 100 });
+function readPercent(value: FaultValue): number {
+  return readInteger(cpu.kind, value, { name: 'percent', min: 1, max: 100 });
 }

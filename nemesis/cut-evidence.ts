@@ -1,6 +1,6 @@
 import type { Evidence, FaultContext, InjectedFault } from '../src/contracts/evidence.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { haveNoClients, isHiddenFromClients, notFelt } from './evidence.ts';
+import { haveNoClients, isHiddenFromClients, describeNoEffect } from './evidence.ts';
 
 /** After this many election timeouts, both sides of a partition must have tried to cross it. */
 const ELECTION_TIMEOUTS_HELD = 2;
@@ -8,7 +8,7 @@ const ELECTION_TIMEOUTS_HELD = 2;
 /** Evidence that clients sent requests to both sides of a partition, so both were tested. */
 const bothSides: Evidence = {
   name: 'both-sides',
-  missing: (fault) => unaskedSide(fault)?.sentence,
+  missing: (fault) => findIdleSide(fault)?.explanation,
 };
 
 /**
@@ -25,7 +25,7 @@ export const cutOffSide: Evidence = {
   missing(fault, context) {
     // No request went to the victims, so none can have been affected. `bothSides` reports that
     // case.
-    if (unaskedSide(fault)?.isOfVictims === true) return missingHold(fault, context, true);
+    if (findIdleSide(fault)?.isVictimSide === true) return checkHeldTraffic(fault, context, true);
     const { fail, info, leaked = 0, delayed = 0 } = fault.victimOperations;
     if (leaked > 0) {
       return (
@@ -34,13 +34,13 @@ export const cutOffSide: Evidence = {
         'bypass their links'
       );
     }
-    const missing = missingHold(fault, context, true);
+    const missing = checkHeldTraffic(fault, context, true);
     if (missing !== undefined) return missing;
     return fail + info + delayed > 0 || (isHiddenFromClients(fault) && fault.links !== undefined)
       ? undefined
-      : notFelt('fail, time out or wait until the heal', fault);
+      : describeNoEffect('fail, time out or wait until the heal', fault);
   },
-  seen: seenOfLinks,
+  seen: describeCutLinks,
 };
 
 /**
@@ -51,8 +51,8 @@ export const linksCut: Evidence = {
   name: 'links-cut',
   isOfCut: true,
   implies: [bothSides],
-  missing: (fault, context) => missingHold(fault, context, false),
-  seen: seenOfLinks,
+  missing: (fault, context) => checkHeldTraffic(fault, context, false),
+  seen: describeCutLinks,
 };
 
 /**
@@ -60,7 +60,7 @@ export const linksCut: Evidence = {
  *
  * @param isBothWays - whether nodes on both sides are expected to send
  */
-function missingHold(
+function checkHeldTraffic(
   { links, startedNs, healedNs }: InjectedFault,
   { isScheduled, electionTimeoutNsMax }: FaultContext,
   isBothWays: boolean,
@@ -73,41 +73,44 @@ function missingHold(
     );
   }
   const { heldFromVictimsBytes: from, heldToVictimsBytes: to, heldBytes = from + to } = links;
-  const otherWay = 'the nodes bypass their links or are down: see their logs';
+  const hint = 'the nodes bypass their links or are down: see their logs';
   // Links named by a schedule may be idle if a different node leads in this run.
   if (heldBytes === 0 && !isScheduled) {
-    return `the cut links to hold traffic, but they held nothing: ${otherWay}`;
+    return `the cut links to hold traffic, but they held nothing: ${hint}`;
   }
   if (healedNs - startedNs < ELECTION_TIMEOUTS_HELD * electionTimeoutNsMax) return undefined;
   if (!isBothWays || (from > 0 && to > 0)) return undefined;
   return (
     `traffic from both sides of the cut, but the links held ${from} bytes from the victims ` +
-    `and ${to} to them: ${otherWay}`
+    `and ${to} to them: ${hint}`
   );
 }
 
-function unaskedSide(
+function findIdleSide(
   fault: InjectedFault,
-): { readonly isOfVictims: boolean; readonly sentence: string } | undefined {
+): { readonly isVictimSide: boolean; readonly explanation: string } | undefined {
   const { victims, victimOperations, otherOperations } = fault;
   const change =
     'use more clients (--concurrency) than nodes, a higher --rate or a longer --nemesis-interval';
-  const sentence = (side: string): string =>
+  const explanation = (side: string): string =>
     `operations on both sides of the cut, but none was sent to ${side}: ${change}`;
   const partly = partialSides(fault);
   if (partly !== undefined) {
-    const unasked = partly.find(
+    const idleSide = partly.find(
       (side) => !haveNoClients(fault, side) && !side.some((node) => fault.asked?.includes(node)),
     );
-    if (unasked === undefined) return undefined;
-    return { isOfVictims: false, sentence: sentence(unasked.join(', ')) };
+    if (idleSide === undefined) return undefined;
+    return { isVictimSide: false, explanation: explanation(idleSide.join(', ')) };
   }
   const { ok, fail, info, delayed = 0 } = victimOperations;
-  const isOfVictims =
+  const isVictimSide =
     victims.length > 0 && ok + fail + info + delayed === 0 && !haveNoClients(fault);
   const others = (fault.voters ?? []).filter((node) => !victims.includes(node));
-  if (!isOfVictims && (otherOperations !== 0 || haveNoClients(fault, others))) return undefined;
-  return { isOfVictims, sentence: sentence(isOfVictims ? victims.join(', ') : 'the other nodes') };
+  if (!isVictimSide && (otherOperations !== 0 || haveNoClients(fault, others))) return undefined;
+  return {
+    isVictimSide,
+    explanation: explanation(isVictimSide ? victims.join(', ') : 'the other nodes'),
+  };
 }
 
 /**
@@ -121,7 +124,7 @@ function partialSides({ required, value, asked }: InjectedFault): readonly strin
   return Array.isArray(groups) ? groups.map((group) => [group].flat().map(String)) : undefined;
 }
 
-function seenOfLinks({ links, injectionNs }: InjectedFault): readonly string[] {
+function describeCutLinks({ links, injectionNs }: InjectedFault): readonly string[] {
   if (links === undefined) return [];
   const within = injectionNs === undefined ? '' : ` within ${formatDuration(injectionNs)}`;
   return [`${links.links} links cut${within}, ${links.forwardedBytes} bytes leaked`];

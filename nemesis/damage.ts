@@ -2,9 +2,9 @@ import type { Cluster, DiskFault } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { looksAt, SEE_DISKS, seenOf } from './disk-evidence.ts';
-import { ofEveryVictim } from './evidence.ts';
-import { victimsIn } from './fault-value.ts';
+import { diskObservations, SEE_DISKS, describeDisks } from './disk-evidence.ts';
+import { checkEveryVictim } from './evidence.ts';
+import { requireVictims } from './fault-value.ts';
 import { largestMinority } from './node-shapes.ts';
 
 const SHAPES = [
@@ -14,24 +14,24 @@ const SHAPES = [
 ] as const;
 
 /** Evidence that every victim restarted on damaged data and refused to start or is serving. */
-const damageMet: Evidence = {
+const damageEncountered: Evidence = {
   name: 'damage-met',
   missing: (fault, { word }) =>
-    ofEveryVictim(
+    checkEveryVictim(
       fault,
       (node) => {
-        const look = looksAt(fault, 'damage', node).at(-1);
-        if (look === undefined || look.done === null) {
+        const observation = diskObservations(fault, 'damage', node).at(-1);
+        if (observation === undefined || observation.done === null) {
           return `data to damage on ${node}, but it had written too little`;
         }
-        if (look.answer === 'silent') {
-          return `${node} to reject its damaged ${look.file ?? 'data'} or to serve, but it did neither`;
+        if (observation.answer === 'silent') {
+          return `${node} to reject its damaged ${observation.file ?? 'data'} or to serve, but it did neither`;
         }
         // If `--nemesis` names the shape explicitly, no other kind of damage may replace it.
-        const isFree = word !== `${fault.kind}:${fault.shape}`;
-        if (look.done === look.wanted || isFree) return undefined;
+        const allowsAnyDamage = word !== `${fault.kind}:${fault.shape}`;
+        if (observation.done === observation.wanted || allowsAnyDamage) return undefined;
         return (
-          `${look.wanted} damage on ${node}, but no such file existed yet, so ${look.done} ` +
+          `${observation.wanted} damage on ${node}, but no such file existed yet, so ${observation.done} ` +
           'was used; run longer, or make the store write such files sooner (raft: --set ' +
           'raft.snapshotThreshold=500)'
         );
@@ -40,7 +40,7 @@ const damageMet: Evidence = {
     ),
   isShown: () => true,
   seen: (fault) =>
-    seenOf(fault, 'damage', ({ file, answer, done }) => {
+    describeDisks(fault, 'damage', ({ file, answer, done }) => {
       if (file === null || answer === 'silent') return undefined;
       const what = `${done === 'missing-file' ? 'missing' : 'damaged'} ${file}`;
       return `${answer === 'refused' ? 'rejected' : 'tolerated'} a ${what}`;
@@ -60,18 +60,18 @@ export const damage: Nemesis = {
   requires: 'damage',
   about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
-  shapes: SHAPES.map(shapeOf),
+  shapes: SHAPES.map(makeShape),
   inject,
   healAll: async (cluster) => cluster.damage?.healAll(),
 };
 
-function shapeOf({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
+function makeShape({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
   return {
     shape,
     about: `${about}, on a random minority of nodes`,
     hitsLeader: false,
     nodesMin: 3,
-    evidence: [damageMet],
+    evidence: [damageEncountered],
     resolve({ voters }, random) {
       const count = random.integer(1, Math.max(1, largestMinority(voters.length)));
       const chosen = random.shuffle(voters).slice(0, count);
@@ -84,5 +84,5 @@ function shapeOf({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
 
 async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<DiskFault> {
   const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
-  return control.damage(victimsIn(cluster, damage.kind, fault), shape);
+  return control.damage(requireVictims(cluster, damage.kind, fault), shape);
 }

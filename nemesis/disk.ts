@@ -1,12 +1,12 @@
-import type { Cluster, DiskFault, DiskTrouble } from '../src/contracts/cluster.ts';
+import type { Cluster, DiskFault, DiskFailure } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { looksAt, SEE_DISKS, seenOf } from './disk-evidence.ts';
-import { ofEveryVictim } from './evidence.ts';
-import { type FaultValue, integerIn, victimsIn } from './fault-value.ts';
+import { diskObservations, SEE_DISKS, describeDisks } from './disk-evidence.ts';
+import { checkEveryVictim } from './evidence.ts';
+import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** At this rate each fsync takes 50 to 200 ms, which a store that batches writes can survive. */
@@ -15,49 +15,49 @@ const WRITES_PER_SECOND = { min: 5, max: 20 };
 const WRITES_PER_SECOND_MAX = 10_000;
 
 /** Evidence that test writes on every victim failed during the fault and succeeded afterwards. */
-const diskRefused: Evidence = {
+const writesFailed: Evidence = {
   name: 'disk-refused',
   missing: (fault) =>
-    ofWrites(fault, (node, { error }) =>
+    checkTestWrites(fault, (node, { error }) =>
       error === null ? `writes to the disk of ${node} to fail, but they succeeded` : undefined,
     ),
   isShown: () => true,
-  seen: seenOfWrites,
+  seen: describeTestWrites,
 };
 
 /** Evidence that test writes on every victim were slow during the fault and succeeded later. */
 const diskSlowed: Evidence = {
   name: 'disk-slowed',
   missing: (fault) =>
-    ofWrites(fault, (node, { error, tookNs }, isHealed) => {
+    checkTestWrites(fault, (node, { error, tookNs }, isHealed) => {
       if (error !== null) {
         return `writes to the disk of ${node} to be slow, but they failed (${error})`;
       }
-      const leastNs = SECOND / writesPerSecondIn(fault.value);
+      const leastNs = SECOND / readWritesPerSecond(fault.value);
       return !isHealed || tookNs >= leastNs
         ? undefined
         : `writes to the disk of ${node} to take ${formatDuration(leastNs)} at least, but they took ` +
             formatDuration(tookNs);
     }),
   isShown: () => true,
-  seen: seenOfWrites,
+  seen: describeTestWrites,
 };
 
-type Write = ReturnType<typeof looksAt<'write'>>[number];
+type Write = ReturnType<typeof diskObservations<'write'>>[number];
 
 /**
  * Checks that every victim had a test write during the fault and a successful one after the heal.
  *
  * @param missing - checks the write during the fault; `isHealed` is whether a later write succeeded
  */
-function ofWrites(
+function checkTestWrites(
   fault: InjectedFault,
   missing: (node: string, inForce: Write, isHealed: boolean) => string | undefined,
 ): string | undefined {
-  return ofEveryVictim(
+  return checkEveryVictim(
     fault,
     (node) => {
-      const writes = looksAt(fault, 'write', node);
+      const writes = diskObservations(fault, 'write', node);
       const inForce = writes.find(({ isHealed }) => !isHealed);
       const healed = writes.findLast(({ isHealed }) => isHealed);
       if (inForce === undefined)
@@ -75,8 +75,8 @@ function ofWrites(
   );
 }
 
-function seenOfWrites(fault: InjectedFault): readonly string[] {
-  return seenOf(fault, 'write', ({ isHealed, error, tookNs }) => {
+function describeTestWrites(fault: InjectedFault): readonly string[] {
+  return describeDisks(fault, 'write', ({ isHealed, error, tookNs }) => {
     if (isHealed) return undefined;
     return error === null
       ? `needed ${formatDuration(tookNs)} for a few small writes`
@@ -84,24 +84,24 @@ function seenOfWrites(fault: InjectedFault): readonly string[] {
   });
 }
 
-type Trouble = DiskTrouble['type'];
+type FailureType = DiskFailure['type'];
 
-const TROUBLES: readonly {
-  readonly trouble: Trouble;
+const FAILURES: readonly {
+  readonly trouble: FailureType;
   readonly about: string;
   readonly evidence: Evidence;
 }[] = [
-  { trouble: 'full', about: 'the disk is full (ENOSPC)', evidence: diskRefused },
+  { trouble: 'full', about: 'the disk is full (ENOSPC)', evidence: writesFailed },
   {
     trouble: 'read-only',
     about: 'the disk is read-only, as after a device error (EROFS)',
-    evidence: diskRefused,
+    evidence: writesFailed,
   },
   { trouble: 'slow', about: 'the disk accepts 5 to 20 writes per second', evidence: diskSlowed },
 ];
 
 /** Maps each victim selection to the suffix of the shape name. */
-const WHOM: ReadonlyMap<string, string> = new Map([
+const SHAPE_SUFFIXES: ReadonlyMap<string, string> = new Map([
   ['minority', ''],
   ['leader', '-leader'],
   ['all', '-all'],
@@ -117,12 +117,12 @@ export const disk: Nemesis = {
   requires: 'disks',
   about: 'makes disks full, read-only or slow',
   band: { label: 'disk', light: '#92400e', dark: '#fdba74' },
-  shapes: TROUBLES.flatMap(shapesOf),
+  shapes: FAILURES.flatMap(makeShapes),
   inject,
   healAll: async (cluster) => cluster.disks?.healAll(),
 };
 
-function shapesOf({ trouble, about, evidence }: (typeof TROUBLES)[number]): NemesisShape[] {
+function makeShapes({ trouble, about, evidence }: (typeof FAILURES)[number]): NemesisShape[] {
   const shapes = nodeShapes({
     evidence: [evidence],
     // A leader with a failing disk may or may not step down.
@@ -131,13 +131,17 @@ function shapesOf({ trouble, about, evidence }: (typeof TROUBLES)[number]): Neme
     valueOf: (victims, _nodes, random) => valueOf(trouble, victims, random),
   });
   return shapes.flatMap((shape) => {
-    const suffix = WHOM.get(shape.shape);
+    const suffix = SHAPE_SUFFIXES.get(shape.shape);
     if (suffix === undefined) return [];
     return [{ ...shape, shape: `${trouble}${suffix}`, about: `${about}: ${shape.about}` }];
   });
 }
 
-function valueOf(trouble: Trouble, nodes: ResolvedFault['victims'], random: Random): FaultValue {
+function valueOf(
+  trouble: FailureType,
+  nodes: ResolvedFault['victims'],
+  random: Random,
+): FaultValue {
   if (trouble !== 'slow') return { nodes };
   const { min, max } = WRITES_PER_SECOND;
   return { nodes, writesPerSecond: random.integer(min, max) };
@@ -145,18 +149,18 @@ function valueOf(trouble: Trouble, nodes: ResolvedFault['victims'], random: Rand
 
 async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<DiskFault> {
   const disks = defined(cluster.disks, 'the disk fault requires disk control');
-  const trouble = troubleOf(fault, shape);
-  return disks.trouble(victimsIn(cluster, disk.kind, fault), trouble);
+  const trouble = readDiskFailure(fault, shape);
+  return disks.trouble(requireVictims(cluster, disk.kind, fault), trouble);
 }
 
-function troubleOf({ value }: ResolvedFault, shape: string): DiskTrouble {
-  const found = TROUBLES.find(({ trouble }) => shape.startsWith(trouble));
+function readDiskFailure({ value }: ResolvedFault, shape: string): DiskFailure {
+  const found = FAILURES.find(({ trouble }) => shape.startsWith(trouble));
   const { trouble } = defined(found, 'a disk shape starts with its failure type');
   if (trouble !== 'slow') return { type: trouble };
-  return { type: trouble, writesPerSecond: writesPerSecondIn(value) };
+  return { type: trouble, writesPerSecond: readWritesPerSecond(value) };
 }
 
-function writesPerSecondIn(value: FaultValue): number {
+function readWritesPerSecond(value: FaultValue): number {
   const field = { name: 'writesPerSecond', min: 1, max: WRITES_PER_SECOND_MAX };
-  return integerIn(disk.kind, value, field);
+  return readInteger(disk.kind, value, field);
 }

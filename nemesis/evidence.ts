@@ -1,6 +1,6 @@
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
-import type { Moment, NodeLook } from '../src/contracts/machine.ts';
-import { withClients } from '../src/lib/roles.ts';
+import type { ObservationMoment, NodeObservation } from '../src/contracts/machine.ts';
+import { selectServingNodes } from '../src/lib/roles.ts';
 
 /** The hint for a fault that had no effect because the load was too low. */
 export const MORE_REQUESTS = 'use a higher --rate or more clients (--concurrency)';
@@ -23,7 +23,7 @@ export function haveNoClients(
   { roles, victims }: InjectedFault,
   nodes: readonly string[] = victims,
 ): boolean {
-  return roles !== undefined && withClients(nodes, roles).length === 0;
+  return roles !== undefined && selectServingNodes(nodes, roles).length === 0;
 }
 
 /** Returns whether a fault on the victims' links may be invisible to clients. */
@@ -32,13 +32,16 @@ export function isHiddenFromClients(fault: InjectedFault): boolean {
 }
 
 /** Returns whether a request to the victims failed or timed out, or they serve no clients. */
-export function wereRefused(fault: InjectedFault): boolean {
+export function hasFailedOperations(fault: InjectedFault): boolean {
   const { fail, info } = fault.victimOperations;
   return fail + info > 0 || haveNoClients(fault);
 }
 
 /** Returns the message for a fault that affected none of the operations sent to its victims. */
-export function notFelt(what: string, { victimOperations, victims }: InjectedFault): string {
+export function describeNoEffect(
+  what: string,
+  { victimOperations, victims }: InjectedFault,
+): string {
   const { ok } = victimOperations;
   const expected = `an operation on the victims to ${what}`;
   return ok === 0
@@ -48,7 +51,7 @@ export function notFelt(what: string, { victimOperations, victims }: InjectedFau
 }
 
 /** Returns a message if the victims serve clients but had no operation during the fault. */
-export function unasked(fault: InjectedFault): string | undefined {
+export function checkVictimsHadLoad(fault: InjectedFault): string | undefined {
   const { ok, fail, info, delayed = 0 } = fault.victimOperations;
   return ok + fail + info + delayed > 0 || haveNoClients(fault)
     ? undefined
@@ -60,28 +63,31 @@ export function unasked(fault: InjectedFault): string | undefined {
  *
  * @param see - a hint on where to find the cause
  */
-export function ofEveryVictim(
+export function checkEveryVictim(
   { victims }: InjectedFault,
   missing: (node: string) => string | undefined,
   see: string = 'see "seen" in cluster.jsonl and the node logs',
 ): string | undefined {
-  const first = victims.map(missing).find((sentence) => sentence !== undefined);
+  const first = victims.map(missing).find((message) => message !== undefined);
   return first === undefined ? undefined : `${first}: ${see}`;
 }
 
-type Look<T extends NodeLook['type']> = Extract<NodeLook, { readonly type: T }>;
+type Observation<T extends NodeObservation['type']> = Extract<
+  NodeObservation,
+  { readonly type: T }
+>;
 
 /** Returns the last observation of one type for a victim. */
-export function lookAt<T extends NodeLook['type']>(
+export function lastObservation<T extends NodeObservation['type']>(
   { seen = [] }: InjectedFault,
   type: T,
   node: string,
-  moment?: Moment,
-): Look<T> | undefined {
+  moment?: ObservationMoment,
+): Observation<T> | undefined {
   return seen.findLast(
-    (look): look is Look<T> =>
-      look.type === type &&
-      look.node === node &&
-      (moment === undefined || ('moment' in look && look.moment === moment)),
+    (observation): observation is Observation<T> =>
+      observation.type === type &&
+      observation.node === node &&
+      (moment === undefined || ('moment' in observation && observation.moment === moment)),
   );
 }

@@ -9,12 +9,12 @@ const SEED_MAX = 2 ** 31 - 1;
 const hookOutput: Evidence = {
   name: 'hook-output',
   missing({ hook = [] }) {
-    const wanting = ['start', 'heal'].filter(
-      (word) => !hook.some(({ words, code }) => words[0] === word && code === 0),
+    const failedSteps = ['start', 'heal'].filter(
+      (step) => !hook.some(({ words, code }) => words[0] === step && code === 0),
     );
-    return wanting.length === 0
+    return failedSteps.length === 0
       ? undefined
-      : `the script to exit with 0 for ${wanting.join(' and for ')}, but it did not: see its ` +
+      : `the script to exit with 0 for ${failedSteps.join(' and for ')}, but it did not: see its ` +
           'output under hook in cluster.jsonl, and make it exit with 0 on success';
   },
   isShown: () => true,
@@ -36,7 +36,7 @@ export const exec: Nemesis = {
   shapeNamed,
   inject,
   healAll: async (cluster) => cluster.hooks?.healAll(),
-  check: (fault) => void seedIn(fault),
+  check: (fault) => void readSeed(fault),
 };
 
 function shapeNamed(script: string): NemesisShape {
@@ -60,10 +60,10 @@ async function inject(
   script: string,
 ): Promise<AsyncDisposable> {
   const hooks = defined(cluster.hooks, 'the exec fault requires script hooks');
-  return hooks.start(script, seedIn(fault));
+  return hooks.start(script, readSeed(fault));
 }
 
-function seedIn({ value }: ResolvedFault): string {
+function readSeed({ value }: ResolvedFault): string {
   const seed =
     typeof value === 'object' && value !== null && 'seed' in value ? value['seed'] : undefined;
   assert(typeof seed === 'string', 'an exec fault has a seed, as in {"seed":"7"}');

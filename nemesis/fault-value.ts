@@ -18,21 +18,25 @@ type Groups = readonly (readonly NodeId[])[];
  *
  * @throws UserError (`usage`, GONG-E131) if the value is malformed or inconsistent
  */
-export function linksIn(kind: string, value: FaultValue): readonly Link[] {
+export function readLinks(kind: string, value: FaultValue): readonly Link[] {
   const { groups, links } = isRecord(value) ? value : {};
   const malformed = (why: string): UserError =>
-    unreadable('GONG-E131', kind, { value, why, example: '{"groups":[["n1"],["n2","n3"]]}' });
+    invalidValueError('GONG-E131', kind, {
+      value,
+      why,
+      example: '{"groups":[["n1"],["n2","n3"]]}',
+    });
   if ((groups === undefined) === (links === undefined)) {
     throw malformed('it must have either "groups" of nodes or "links"');
   }
-  const found = groups === undefined ? linksNamed(links) : linksBetween(groups);
+  const found = groups === undefined ? parseLinks(links) : parseGroups(groups);
   if (typeof found === 'string') throw malformed(found);
   return found;
 }
 
 /** Returns a fault value of the form `{"links":["n1->n2"]}`. */
-export function namingLinks(links: readonly Link[]): { readonly links: readonly string[] } {
-  return { links: links.map(textOf) };
+export function makeLinksValue(links: readonly Link[]): { readonly links: readonly string[] } {
+  return { links: links.map(formatLink) };
 }
 
 /** Returns every directed link between two different groups. */
@@ -45,7 +49,7 @@ export function linksAcross(groups: Groups): readonly Link[] {
 }
 
 /** Returns one group for each node in `alone`, and one group for all other nodes. */
-export function eachAlone(nodes: readonly NodeId[], alone: readonly NodeId[]): Groups {
+export function isolateEach(nodes: readonly NodeId[], alone: readonly NodeId[]): Groups {
   const rest = nodes.filter((node) => !alone.includes(node));
   return [...alone.map((node) => [node]), ...(rest.length === 0 ? [] : [rest])];
 }
@@ -55,13 +59,17 @@ export function eachAlone(nodes: readonly NodeId[], alone: readonly NodeId[]): G
  *
  * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
  */
-export function nanosecondsIn(kind: string, value: FaultValue, field: NumberField): number {
-  return numberIn(kind, value, { ...field, unit: ' number of nanoseconds', usual: 100_000_000 });
+export function readNanoseconds(kind: string, value: FaultValue, field: NumberField): number {
+  return readNumber(kind, value, {
+    ...field,
+    unit: ' number of nanoseconds',
+    exampleValue: 100_000_000,
+  });
 }
 
 /** Like `readNanoseconds`, for a field without a unit. */
-export function integerIn(kind: string, value: FaultValue, field: NumberField): number {
-  return numberIn(kind, value, { ...field, unit: '', usual: 10 });
+export function readInteger(kind: string, value: FaultValue, field: NumberField): number {
+  return readNumber(kind, value, { ...field, unit: '', exampleValue: 10 });
 }
 
 interface NumberField {
@@ -70,20 +78,20 @@ interface NumberField {
   readonly max: number;
 }
 
-function numberIn(
+function readNumber(
   kind: string,
   value: FaultValue,
-  field: NumberField & { readonly unit: string; readonly usual: number },
+  field: NumberField & { readonly unit: string; readonly exampleValue: number },
 ): number {
-  const { name, min, max, unit, usual } = field;
+  const { name, min, max, unit, exampleValue } = field;
   const found = isRecord(value) ? value[name] : undefined;
   if (typeof found === 'number' && Number.isInteger(found) && found >= min && found <= max) {
     return found;
   }
-  throw unreadable('GONG-E133', kind, {
+  throw invalidValueError('GONG-E133', kind, {
     value,
     why: `"${name}" must be an integer${unit} from ${min} to ${max}`,
-    example: `"${name}":${Math.min(max, Math.max(min, usual))}`,
+    example: `"${name}":${Math.min(max, Math.max(min, exampleValue))}`,
   });
 }
 
@@ -92,12 +100,12 @@ function numberIn(
  *
  * @throws UserError (`usage`, GONG-E134) if the field is missing or malformed
  */
-export function nodesIn(kind: string, value: FaultValue, name: string): readonly NodeId[] {
+export function readNodes(kind: string, value: FaultValue, name: string): readonly NodeId[] {
   const field = isRecord(value) ? value[name] : undefined;
   const found = field === undefined ? undefined : nodeList(field);
   if (found !== undefined) return found;
   const why = `"${name}" must be a list of distinct nodes`;
-  throw unreadable('GONG-E134', kind, { value, why, example: `"${name}":["n3"]` });
+  throw invalidValueError('GONG-E134', kind, { value, why, example: `"${name}":["n3"]` });
 }
 
 /**
@@ -105,7 +113,7 @@ export function nodesIn(kind: string, value: FaultValue, name: string): readonly
  *
  * @throws UserError (`usage`, GONG-E134)
  */
-export function nodeListsIn(
+export function readNodeLists(
   kind: string,
   value: FaultValue,
   name: string,
@@ -115,7 +123,11 @@ export function nodeListsIn(
   const found = lists.filter((list) => list !== undefined);
   if (found.length > 0 && found.length === lists.length) return found;
   const why = `"${name}" must be a list of lists of distinct nodes`;
-  throw unreadable('GONG-E134', kind, { value, why, example: `"${name}":[["n1","n2","n4"]]` });
+  throw invalidValueError('GONG-E134', kind, {
+    value,
+    why,
+    example: `"${name}":[["n1","n2","n4"]]`,
+  });
 }
 
 export function hasField(value: FaultValue, name: string): boolean {
@@ -127,7 +139,7 @@ export function hasField(value: FaultValue, name: string): boolean {
  *
  * @throws UserError (`usage`, GONG-E132) if there are none or one is not in the cluster
  */
-export function victimsIn(
+export function requireVictims(
   cluster: Cluster,
   kind: string,
   { victims }: ResolvedFault,
@@ -141,8 +153,12 @@ export function victimsIn(
  *
  * @throws UserError (`usage`, GONG-E131 or GONG-E132)
  */
-export function linksOf(cluster: Cluster, kind: string, value: FaultValue): readonly Link[] {
-  const links = linksIn(kind, value);
+export function readClusterLinks(
+  cluster: Cluster,
+  kind: string,
+  value: FaultValue,
+): readonly Link[] {
+  const links = readLinks(kind, value);
   requireKnown(
     cluster,
     kind,
@@ -157,14 +173,14 @@ export function requireKnown(
   kind: string,
   nodes: readonly NodeId[],
 ): readonly NodeId[] {
-  const stranger = nodes.find((node) => !cluster.nodes.includes(node));
-  if (stranger !== undefined) throw unknownNodeError(cluster, kind, stranger);
+  const unknownNode = nodes.find((node) => !cluster.nodes.includes(node));
+  if (unknownNode !== undefined) throw unknownNodeError(cluster, kind, unknownNode);
   return nodes;
 }
 
 /** Returns the links between the groups, or an error message if the groups are malformed. */
-function linksBetween(groups: FaultValue): readonly Link[] | string {
-  const lists = isList(groups) ? groups.map(namesIn) : [];
+function parseGroups(groups: FaultValue): readonly Link[] | string {
+  const lists = isList(groups) ? groups.map(parseNames) : [];
   const named = lists.filter((list) => list !== undefined);
   if (named.length === 0 || named.length < lists.length)
     return '"groups" must contain lists of nodes';
@@ -175,11 +191,11 @@ function linksBetween(groups: FaultValue): readonly Link[] | string {
 }
 
 /** Returns the listed links, or an error message if the list is malformed. */
-function linksNamed(links: FaultValue | undefined): readonly Link[] | string {
-  const texts = links === undefined ? undefined : namesIn(links);
+function parseLinks(links: FaultValue | undefined): readonly Link[] | string {
+  const texts = links === undefined ? undefined : parseNames(links);
   if (texts === undefined) return '"links" must be a list such as ["n1->n2","n2->n1"]';
   if (texts.length === 0) return '"links" is empty';
-  const found = texts.map(linkNamed);
+  const found = texts.map(parseLink);
   const strange = texts.find((_, i) => found[i] === undefined);
   if (strange !== undefined) return `${JSON.stringify(strange)} is not a link such as "n1->n2"`;
   const twice = texts.find((text, i) => texts.indexOf(text) !== i);
@@ -187,17 +203,17 @@ function linksNamed(links: FaultValue | undefined): readonly Link[] | string {
   return found.filter((link) => link !== undefined);
 }
 
-function linkNamed(text: string): Link | undefined {
+function parseLink(text: string): Link | undefined {
   const [from, to, ...rest] = text.split('->');
   if (!from || !to || rest.length > 0 || from === to) return undefined;
   return { from: nodeId(from), to: nodeId(to) };
 }
 
-function textOf({ from, to }: Link): string {
+function formatLink({ from, to }: Link): string {
   return `${from}->${to}`;
 }
 
-function namesIn(value: FaultValue): readonly NodeId[] | undefined {
+function parseNames(value: FaultValue): readonly NodeId[] | undefined {
   if (!isList(value)) return undefined;
   const names = value.flatMap((name) =>
     typeof name === 'string' && name !== '' ? [nodeId(name)] : [],
@@ -207,7 +223,7 @@ function namesIn(value: FaultValue): readonly NodeId[] | undefined {
 
 /** Returns undefined unless the value is a non-empty list of distinct names. */
 function nodeList(value: FaultValue): readonly NodeId[] | undefined {
-  const names = namesIn(value);
+  const names = parseNames(value);
   return names !== undefined && names.length > 0 && new Set(names).size === names.length
     ? names
     : undefined;
@@ -221,7 +237,7 @@ function isList(value: FaultValue): value is readonly FaultValue[] {
   return Array.isArray(value);
 }
 
-function unreadable(
+function invalidValueError(
   code: string,
   kind: string,
   about: { readonly value: FaultValue; readonly why: string; readonly example: string },

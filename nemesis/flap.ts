@@ -4,13 +4,19 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
+import {
+  isolateEach,
+  type FaultValue,
+  readLinks,
+  readClusterLinks,
+  readNanoseconds,
+} from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Each interval is shorter than an election timeout, so nodes lose contact often but briefly. */
-const STRETCH_MS = { min: 50, max: 200 };
+const INTERVAL_MS = { min: 50, max: 200 };
 /** The range that a schedule file may specify. */
-const STRETCH_NS = { min: MILLISECOND, max: 60 * SECOND };
+const INTERVAL_NS = { min: MILLISECOND, max: 60 * SECOND };
 
 /** Evidence that the links held traffic while cut and forwarded traffic between cuts. */
 const linksFlapped: Evidence = {
@@ -46,9 +52,9 @@ export const flap: Nemesis = {
     deposesLeader: false,
     nodesMin: 2,
     valueOf: (victims, nodes, random) => ({
-      groups: eachAlone(nodes, victims),
-      cutNs: random.integer(STRETCH_MS.min, STRETCH_MS.max) * MILLISECOND,
-      openNs: random.integer(STRETCH_MS.min, STRETCH_MS.max) * MILLISECOND,
+      groups: isolateEach(nodes, victims),
+      cutNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
+      openNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
     }),
   }),
   inject,
@@ -56,8 +62,8 @@ export const flap: Nemesis = {
     await cluster.links?.healAll();
   },
   links({ value }) {
-    stretchesIn(value);
-    return linksIn(flap.kind, value);
+    readIntervals(value);
+    return readLinks(flap.kind, value);
   },
 };
 
@@ -68,11 +74,11 @@ async function inject(
   clock: Clock,
 ): Promise<AsyncDisposable> {
   const control = defined(cluster.links, 'the flap fault requires link control');
-  const links = linksOf(cluster, flap.kind, value);
-  const { cutNs, openNs } = stretchesIn(value);
+  const links = readClusterLinks(cluster, flap.kind, value);
+  const { cutNs, openNs } = readIntervals(value);
   const healed = new AbortController();
   const { signal } = healed;
-  const goOn = async (first: AsyncDisposable): Promise<void> => {
+  const flapUntilHealed = async (first: AsyncDisposable): Promise<void> => {
     for (let cut = first; ; cut = await control.cut(links)) {
       await clock.sleep(cutNs, signal);
       await cut[Symbol.asyncDispose]();
@@ -80,7 +86,7 @@ async function inject(
       if (signal.aborted) return;
     }
   };
-  const flapping = goOn(await control.cut(links));
+  const flapping = flapUntilHealed(await control.cut(links));
   // The heal rethrows any error. Until then, avoid an unhandled rejection.
   flapping.catch(() => {});
   return {
@@ -91,9 +97,9 @@ async function inject(
   };
 }
 
-function stretchesIn(value: FaultValue): { readonly cutNs: number; readonly openNs: number } {
+function readIntervals(value: FaultValue): { readonly cutNs: number; readonly openNs: number } {
   return {
-    cutNs: nanosecondsIn(flap.kind, value, { name: 'cutNs', ...STRETCH_NS }),
-    openNs: nanosecondsIn(flap.kind, value, { name: 'openNs', ...STRETCH_NS }),
+    cutNs: readNanoseconds(flap.kind, value, { name: 'cutNs', ...INTERVAL_NS }),
+    openNs: readNanoseconds(flap.kind, value, { name: 'openNs', ...INTERVAL_NS }),
   };
 }

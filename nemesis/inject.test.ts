@@ -14,8 +14,8 @@ const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const nodes = [n1, n2, n3];
 
 /** Creates a fake cluster that has only the given capabilities. */
-function clusterWith(parts: object): Cluster {
-  const cluster: object = { nodes, ...parts };
+function clusterWith(capabilities: object): Cluster {
+  const cluster: object = { nodes, ...capabilities };
   return cluster as Cluster;
 }
 

@@ -2,10 +2,10 @@ import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
-import { allEnded } from '../src/lib/all-ended.ts';
+import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
-import { notFelt, wereRefused } from './evidence.ts';
-import { victimsIn } from './fault-value.ts';
+import { describeNoEffect, hasFailedOperations } from './evidence.ts';
+import { requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Evidence that every victim has a new process after the heal and that clients saw failures. */
@@ -23,10 +23,10 @@ export const newProcess: Evidence = {
       );
       return `a new process, but ${pids.join('; ')}: see the node logs`;
     }
-    return wereRefused(fault) ? undefined : notFelt('fail or time out', fault);
+    return hasFailedOperations(fault) ? undefined : describeNoEffect('fail or time out', fault);
   },
   // The new process appears only after the heal, so the heal must not wait for it.
-  isShown: wereRefused,
+  isShown: hasFailedOperations,
 };
 
 /**
@@ -46,26 +46,26 @@ export const kill: Nemesis = {
   }),
   inject,
   async healAll(cluster) {
-    if (cluster.processes !== undefined) await startAgain(cluster, cluster.nodes);
+    if (cluster.processes !== undefined) await restartNodes(cluster, cluster.nodes);
   },
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AsyncDisposable> {
-  const processes = control(cluster);
-  const victims = victimsIn(cluster, kill.kind, fault);
+  const processes = requireProcessControl(cluster);
+  const victims = requireVictims(cluster, kill.kind, fault);
   // If a kill throws, restart the nodes that were already killed.
   await using killed = new AsyncDisposableStack();
-  killed.defer(() => startAgain(cluster, victims));
-  await allEnded(victims.map((victim) => processes.kill(victim)));
+  killed.defer(() => restartNodes(cluster, victims));
+  await awaitAllSettled(victims.map((victim) => processes.kill(victim)));
   return killed.move();
 }
 
-async function startAgain(cluster: Cluster, nodes: readonly NodeId[]): Promise<void> {
-  const processes = control(cluster);
+async function restartNodes(cluster: Cluster, nodes: readonly NodeId[]): Promise<void> {
+  const processes = requireProcessControl(cluster);
   const down = nodes.filter((node) => processes.pid(node) === undefined);
-  await allEnded(down.map((node) => processes.start(node)));
+  await awaitAllSettled(down.map((node) => processes.start(node)));
 }
 
-function control(cluster: Cluster) {
+function requireProcessControl(cluster: Cluster) {
   return defined(cluster.processes, 'the kill fault requires process control');
 }

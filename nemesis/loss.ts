@@ -2,8 +2,14 @@ import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { MORE_REQUESTS, unasked } from './evidence.ts';
-import { eachAlone, type FaultValue, integerIn, linksIn, linksOf } from './fault-value.ts';
+import { MORE_REQUESTS, checkVictimsHadLoad } from './evidence.ts';
+import {
+  isolateEach,
+  type FaultValue,
+  readInteger,
+  readLinks,
+  readClusterLinks,
+} from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Loss above 25 % acts like a partition, because TCP doubles its timeout on every loss. */
@@ -15,7 +21,7 @@ const packetsLost: Evidence = {
   service: 'slow',
   missing: (fault) =>
     (fault.links?.lostPackets ?? 0) > 0
-      ? unasked(fault)
+      ? checkVictimsHadLoad(fault)
       : `packets to be lost on its links, but none were: ${MORE_REQUESTS}, or a longer --nemesis-interval`,
   seen: ({ links }) => (links === undefined ? [] : [`${links.lostPackets ?? 0} packets lost`]),
 };
@@ -34,7 +40,7 @@ export const loss: Nemesis = {
     deposesLeader: false,
     nodesMin: 2,
     valueOf: (victims, nodes, random) => ({
-      groups: eachAlone(nodes, victims),
+      groups: isolateEach(nodes, victims),
       percent: random.integer(PERCENT.min, PERCENT.max),
     }),
   }),
@@ -43,17 +49,20 @@ export const loss: Nemesis = {
     await cluster.links?.healAll();
   },
   links({ value }) {
-    percentIn(value);
-    return linksIn(loss.kind, value);
+    readPercent(value);
+    return readLinks(loss.kind, value);
   },
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
   const links = defined(cluster.links, 'the loss fault requires link control');
-  const fault = await links.lose?.(linksOf(cluster, loss.kind, value), percentIn(value) / 100);
+  const fault = await links.lose?.(
+    readClusterLinks(cluster, loss.kind, value),
+    readPercent(value) / 100,
+  );
   return defined(fault, 'the loss fault requires links that can drop packets');
 }
 
-function percentIn(value: FaultValue): number {
-  return integerIn(loss.kind, value, { name: 'percent', min: 1, max: 99 });
+function readPercent(value: FaultValue): number {
+  return readInteger(loss.kind, value, { name: 'percent', min: 1, max: 99 });
 }

@@ -1,4 +1,4 @@
-import type { AdminRequest, Cluster, Steered } from '../src/contracts/cluster.ts';
+import type { AdminRequest, Cluster, AdminFault } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type {
@@ -10,41 +10,53 @@ import type {
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { election, MORE_TIME } from './evidence.ts';
-import { type FaultValue, hasField, nodeListsIn, nodesIn, requireKnown } from './fault-value.ts';
+import {
+  type FaultValue,
+  hasField,
+  readNodeLists,
+  readNodes,
+  requireKnown,
+} from './fault-value.ts';
 import { largestMinority } from './node-shapes.ts';
-import { namesOf, notDone, SEE_NODES, seenOf, told } from './steering-evidence.ts';
+import {
+  requestedNodes,
+  findFailedRequest,
+  SEE_NODES,
+  describeRequest,
+  describeFailedRequest,
+} from './admin-evidence.ts';
 
 type Voters = readonly NodeId[];
 
 /** The most voters that one change replaces. Replacing more would amount to a different cluster. */
-const SEVERAL_MAX = 2;
+const REPLACED_VOTERS_MAX = 2;
 
 /** Evidence that the requested voters took effect and stayed, and that added nodes caught up. */
 const membersChanged: Evidence = {
   name: 'members-changed',
   service: 'kept',
   missing({ requests = [], members }, { isScheduled }) {
-    const undone = notDone(requests);
-    if (undone !== undefined) {
-      const asked = namesOf(undone.asked).join(', ');
-      return `the members to become ${asked}, but ${told(undone)}: ${SEE_NODES}`;
+    const failedRequest = findFailedRequest(requests);
+    if (failedRequest !== undefined) {
+      const requested = requestedNodes(failedRequest.asked).join(', ');
+      return `the members to become ${requested}, but ${describeFailedRequest(failedRequest)}: ${SEE_NODES}`;
     }
     if (members === undefined) {
       return `a membership change, but none was requested: ${SEE_NODES}`;
     }
-    const { before, asked, after, joined, committed } = members;
-    if (after === null || !areSame(after, asked)) {
+    const { before, asked: requested, after, joined, committed } = members;
+    if (after === null || !areSame(after, requested)) {
       const now =
         after === null
           ? 'no leader reported a stable configuration'
           : `the voters were ${after.join(', ')}`;
       return (
-        `the voters to stay ${asked.join(', ')} during the fault, but at its end ${now}: the ` +
+        `the voters to stay ${requested.join(', ')} during the fault, but at its end ${now}: the ` +
         `change was acknowledged but not applied, or another change followed; ${SEE_NODES}`
       );
     }
     // A replayed schedule may request the configuration that is already in effect.
-    const isChanged = requests.some(({ asked: one }) => !areSame(before, namesOf(one)));
+    const isChanged = requests.some(({ asked: one }) => !areSame(before, requestedNodes(one)));
     if (!isChanged && !isScheduled) {
       return `the members to change, but the voters were already ${before.join(', ')}: ${SEE_NODES}`;
     }
@@ -59,7 +71,7 @@ const membersChanged: Evidence = {
       'they receive entries'
     );
   },
-  seen: ({ requests = [] }) => requests.map((request) => seenOf(request, 'vote', 'voted')),
+  seen: ({ requests = [] }) => requests.map((request) => describeRequest(request, 'vote', 'voted')),
 };
 
 const SHAPES: readonly NemesisShape[] = [
@@ -71,9 +83,9 @@ const SHAPES: readonly NemesisShape[] = [
     sparesMin: 1,
     evidence: [membersChanged],
     resolve(view, random) {
-      const from = withOutsiders(view, 1);
+      const from = votersLeavingSpares(view, 1);
       const [joins] = random.shuffle(without(view.nodes, from));
-      return joins === undefined ? undefined : changing(view, [from, [...from, joins]]);
+      return joins === undefined ? undefined : makeChangeFault(view, [from, [...from, joins]]);
     },
   },
   {
@@ -85,7 +97,7 @@ const SHAPES: readonly NemesisShape[] = [
     resolve: (view, random) =>
       view.voters.length < 2
         ? undefined
-        : changing(view, [without(view.voters, [random.pick(view.voters)])]),
+        : makeChangeFault(view, [without(view.voters, [random.pick(view.voters)])]),
   },
   {
     shape: 'remove-leader',
@@ -96,7 +108,7 @@ const SHAPES: readonly NemesisShape[] = [
     resolve(view) {
       const { leader, voters } = view;
       if (leader === undefined || !voters.includes(leader) || voters.length < 2) return undefined;
-      return { ...changing(view, [without(voters, [leader])]), leader };
+      return { ...makeChangeFault(view, [without(voters, [leader])]), leader };
     },
   },
   {
@@ -107,8 +119,8 @@ const SHAPES: readonly NemesisShape[] = [
     sparesMin: 1,
     evidence: [membersChanged],
     resolve(view, random) {
-      const from = withOutsiders(view, 1);
-      return changing(view, [from, exchanged(view.nodes, from, 1, random)]);
+      const from = votersLeavingSpares(view, 1);
+      return makeChangeFault(view, [from, replaceVoters(view.nodes, from, 1, random)]);
     },
   },
   {
@@ -121,11 +133,14 @@ const SHAPES: readonly NemesisShape[] = [
     resolve(view, random) {
       const { nodes, voters } = view;
       if (random.pick([true, false])) {
-        const from = withOutsiders(view, SEVERAL_MAX);
-        return changing(view, [from, exchanged(nodes, from, SEVERAL_MAX, random)]);
+        const from = votersLeavingSpares(view, REPLACED_VOTERS_MAX);
+        return makeChangeFault(view, [
+          from,
+          replaceVoters(nodes, from, REPLACED_VOTERS_MAX, random),
+        ]);
       }
       const removed = random.shuffle(voters).slice(0, Math.max(1, largestMinority(voters.length)));
-      return changing(view, [without(voters, removed), nodes]);
+      return makeChangeFault(view, [without(voters, removed), nodes]);
     },
   },
 ];
@@ -152,14 +167,14 @@ export const membership: Nemesis = {
     if (outcome.type === 'done') return;
     throw new Error(`the initial configuration was not restored: ${outcome.error}`);
   },
-  check: ({ value }) => void changesIn(value),
-  named: ({ value }) => namedIn(value),
+  check: ({ value }) => void readChanges(value),
+  named: ({ value }) => readNamedNodes(value),
 };
 
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<Steered> {
+async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AdminFault> {
   const control = defined(cluster.membership, 'the membership fault requires membership control');
-  const { changes, heal } = changesIn(fault.value);
-  requireKnown(cluster, membership.kind, namedIn(fault.value));
+  const { changes, heal } = readChanges(fault.value);
+  requireKnown(cluster, membership.kind, readNamedNodes(fault.value));
   const requests: AdminRequest[] = [];
   for (const voters of changes) {
     const request = await control.change(voters);
@@ -181,37 +196,40 @@ async function inject(cluster: Cluster, fault: ResolvedFault): Promise<Steered> 
  *
  * @throws UserError (`usage`, GONG-E134)
  */
-function changesIn(value: FaultValue): {
+function readChanges(value: FaultValue): {
   readonly changes: readonly Voters[];
   readonly heal: Voters | undefined;
 } {
   const { kind } = membership;
   return {
-    changes: nodeListsIn(kind, value, 'changes'),
-    heal: hasField(value, 'heal') ? nodesIn(kind, value, 'heal') : undefined,
+    changes: readNodeLists(kind, value, 'changes'),
+    heal: hasField(value, 'heal') ? readNodes(kind, value, 'heal') : undefined,
   };
 }
 
-function namedIn(value: FaultValue): readonly NodeId[] {
-  const { changes, heal = [] } = changesIn(value);
+function readNamedNodes(value: FaultValue): readonly NodeId[] {
+  const { changes, heal = [] } = readChanges(value);
   return [...new Set([...changes.flat(), ...heal])];
 }
 
 /** Returns the current voters, or the initial voters if fewer than `count` nodes are spare. */
-function withOutsiders({ nodes, voters, first = voters }: ClusterView, count: number): Voters {
+function votersLeavingSpares(
+  { nodes, voters, first = voters }: ClusterView,
+  count: number,
+): Voters {
   const outside = nodes.length - voters.length;
   return outside >= count ? voters : first;
 }
 
 /** Replaces up to `countMax` voters with spare nodes. */
-function exchanged(nodes: Voters, from: Voters, countMax: number, random: Random): Voters {
+function replaceVoters(nodes: Voters, from: Voters, countMax: number, random: Random): Voters {
   const joining = random.shuffle(without(nodes, from)).slice(0, Math.min(countMax, from.length));
   const leaving = random.shuffle(from).slice(0, joining.length);
   return [...without(from, leaving), ...joining];
 }
 
 /** @param steps - the successive sets of voters; steps that change nothing are dropped */
-function changing(view: ClusterView, steps: readonly Voters[]): ResolvedFault {
+function makeChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedFault {
   const { nodes, voters, first = voters } = view;
   // Sort by node order so that equivalent faults have equal values.
   const inOrder = (some: Voters): Voters => nodes.filter((node) => some.includes(node));

@@ -1,10 +1,10 @@
 import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { SeenFault } from '../src/contracts/machine.ts';
+import type { ObservedFault } from '../src/contracts/machine.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { lookAt, MORE_REQUESTS, ofEveryVictim } from './evidence.ts';
-import { type FaultValue, integerIn, victimsIn } from './fault-value.ts';
+import { lastObservation, MORE_REQUESTS, checkEveryVictim } from './evidence.ts';
+import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 const KIB = 1024;
@@ -14,42 +14,47 @@ const SPARE_KIB = { min: 512, max: 1024 };
 const SPARE_BYTES_MAX = 2 ** 40;
 
 /** The kernel charges memory in batches of this size, so a smaller remainder is unusable. */
-const MEMORY_PORTION_BYTES = 2 ** 18;
+const CHARGE_BATCH_BYTES = 2 ** 18;
 
 /**
  * Evidence that at least one victim hit its memory limit and that every victim runs after the heal.
  * One is enough, because the other nodes become idle once too many are OOM-killed.
  */
-const memoryShort: Evidence = {
+const memoryLimitReached: Evidence = {
   name: 'memory-short',
   service: 'slow',
   missing(fault) {
     const { seen = [], victims, processes } = fault;
     const isShort = seen.some(
-      (look) =>
-        look.type === 'shortage' &&
-        (look.isKilled ||
-          (look.memoryLeftBytes !== null && look.memoryLeftBytes < MEMORY_PORTION_BYTES)),
+      (observation) =>
+        observation.type === 'shortage' &&
+        (observation.isKilled ||
+          (observation.memoryLeftBytes !== null &&
+            observation.memoryLeftBytes < CHARGE_BATCH_BYTES)),
     );
     if (!isShort) {
       const who = victims.length === 1 ? victims.join('') : `one of ${victims.join(', ')}`;
       return `${who} to reach its memory limit, but none did: ${MORE_REQUESTS}`;
     }
-    return ofEveryVictim(fault, (node) => {
-      const isOver = lookAt(fault, 'shortage', node, 'healed') !== undefined;
+    return checkEveryVictim(fault, (node) => {
+      const isOver = lastObservation(fault, 'shortage', node, 'healed') !== undefined;
       const isDown = processes.some((one) => one.node === node && one.pidAfter === null);
       return isOver && isDown ? `${node} to be running after the heal, but it is down` : undefined;
     });
   },
   seen: ({ seen = [], victims }) =>
     victims.flatMap((node) => {
-      const looks = seen.filter((look) => look.type === 'shortage' && look.node === node);
+      const observations = seen.filter(
+        (observation) => observation.type === 'shortage' && observation.node === node,
+      );
       // The kill may be detected only after the heal, so check all observations.
-      if (looks.some((look) => look.type === 'shortage' && look.isKilled)) {
+      if (
+        observations.some((observation) => observation.type === 'shortage' && observation.isKilled)
+      ) {
         return [`${node} was OOM-killed`];
       }
-      const inForce = looks.findLast(
-        (look) => look.type === 'shortage' && look.moment === 'in-force',
+      const inForce = observations.findLast(
+        (observation) => observation.type === 'shortage' && observation.moment === 'in-force',
       );
       if (inForce?.type !== 'shortage' || inForce.memoryLeftBytes === null) return [];
       return [`${node} had ${Math.floor(inForce.memoryLeftBytes / 1024)} KiB of memory left`];
@@ -66,7 +71,7 @@ export const memory: Nemesis = {
   about: 'limits nodes to 0.5 to 1 MiB above their current memory use, which may OOM-kill them',
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
   shapes: nodeShapes({
-    evidence: [memoryShort],
+    evidence: [memoryLimitReached],
     deposesLeader: false,
     nodesMin: 1,
     valueOf: (victims, _nodes, random) => ({
@@ -76,14 +81,17 @@ export const memory: Nemesis = {
   }),
   inject,
   healAll: async (cluster) => cluster.resources?.healAll(),
-  check: ({ value }) => void spareIn(value),
+  check: ({ value }) => void readSpareBytes(value),
 };
 
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<SeenFault> {
+async function inject(cluster: Cluster, fault: ResolvedFault): Promise<ObservedFault> {
   const resources = defined(cluster.resources, 'the memory fault requires resource control');
-  return resources.limitMemory(victimsIn(cluster, memory.kind, fault), spareIn(fault.value));
+  return resources.limitMemory(
+    requireVictims(cluster, memory.kind, fault),
+    readSpareBytes(fault.value),
+  );
 }
 
-function spareIn(value: FaultValue): number {
-  return integerIn(memory.kind, value, { name: 'spareBytes', min: 0, max: SPARE_BYTES_MAX });
+function readSpareBytes(value: FaultValue): number {
+  return readInteger(memory.kind, value, { name: 'spareBytes', min: 0, max: SPARE_BYTES_MAX });
 }

@@ -10,7 +10,7 @@ import type {
 import { defined } from '../src/lib/assert.ts';
 import { makeRandom } from '../src/lib/prng.ts';
 import { UserError } from '../src/lib/user-error.ts';
-import { linksIn } from './fault-value.ts';
+import { readLinks } from './fault-value.ts';
 import { nemeses } from './index.ts';
 
 const named = (count: number): NodeId[] =>
@@ -21,15 +21,15 @@ const quorum = (count: number): number => Math.floor(count / 2) + 1;
 const every = [...nemeses.values()].flatMap((nemesis) =>
   nemesis.shapes.map((shape) => ({ nemesis, shape })),
 );
-const steers = ({ requires }: Nemesis): boolean =>
+const isAdminOperation = ({ requires }: Nemesis): boolean =>
   requires === 'membership' || requires === 'leadership';
 /** Matches shapes such as `leader`, `leader-minority` and `full-leader`. */
 const isAboutLeader = ({ shape }: NemesisShape): boolean =>
   /^leader|^(full|slow|read-only)-leader$/.test(shape);
 /** The shapes of all faults except admin operations, which have their own tests. */
-const all = every.filter(({ nemesis }) => !steers(nemesis));
+const all = every.filter(({ nemesis }) => !isAdminOperation(nemesis));
 
-interface Situation {
+interface ResolvedCase {
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
   readonly view: ClusterView;
@@ -44,7 +44,7 @@ interface Situation {
  * Generates a cluster that suits a shape: up to 9 voters including a leader, up to 3 spare nodes,
  * and a seed.
  */
-function situations(isMeant: (nemesis: Nemesis, shape: NemesisShape) => boolean) {
+function resolvedCases(isMeant: (nemesis: Nemesis, shape: NemesisShape) => boolean) {
   const meant = every.filter(({ nemesis, shape }) => isMeant(nemesis, shape));
   return fc
     .record({
@@ -58,7 +58,7 @@ function situations(isMeant: (nemesis: Nemesis, shape: NemesisShape) => boolean)
     .filter(({ which: { shape }, count, spares }) => {
       return count >= shape.nodesMin && spares >= (shape.sparesMin ?? 0);
     })
-    .map(({ which, count, spares, isFirst, leader, seed }): Situation => {
+    .map(({ which, count, spares, isFirst, leader, seed }): ResolvedCase => {
       const everybody = named(count + spares);
       const first = everybody.slice(0, count);
       const nodes = isFirst ? first : everybody.slice(spares);
@@ -71,16 +71,16 @@ function situations(isMeant: (nemesis: Nemesis, shape: NemesisShape) => boolean)
 }
 
 const partitions = (...shapes: readonly string[]) =>
-  situations(({ kind }, { shape }) => kind === 'partition' && shapes.includes(shape));
+  resolvedCases(({ kind }, { shape }) => kind === 'partition' && shapes.includes(shape));
 
 /** Which voters a node can send to, itself included, when the fault's links are cut. */
-function seenBy(node: NodeId, { nodes, fault }: Situation): readonly NodeId[] {
-  const cut = linksIn('partition', fault.value);
+function reachableFrom(node: NodeId, { nodes, fault }: ResolvedCase): readonly NodeId[] {
+  const cut = readLinks('partition', fault.value);
   return nodes.filter((to) => !cut.some((link) => link.from === node && link.to === to));
 }
 
 test('victims are listed in node order, and only leader shapes record the leader', () => {
-  const some = situations(() => true);
+  const some = resolvedCases(() => true);
   fc.assert(
     fc.property(some, ({ view, leader, shape, fault }) => {
       expect(fault.victims.length).toBeGreaterThan(0);
@@ -93,7 +93,7 @@ test('victims are listed in node order, and only leader shapes record the leader
 });
 
 test('the same seed chooses the same victims, and a resolved fault survives a JSON round trip', () => {
-  const some = situations(() => true);
+  const some = resolvedCases(() => true);
   fc.assert(
     fc.property(some, ({ nemesis, shape, view, seed, fault }) => {
       expect(shape.resolve(view, makeRandom(seed))).toEqual(fault);
@@ -120,7 +120,7 @@ test('only shapes that depend on the leader stay unresolved while no leader is k
 });
 
 test('the follower shape hits one voter and never the leader', () => {
-  const some = situations((_, { shape }) => shape === 'follower');
+  const some = resolvedCases((_, { shape }) => shape === 'follower');
   fc.assert(
     fc.property(some, ({ nodes, leader, fault }) => {
       expect(fault.victims).toHaveLength(1);
@@ -142,7 +142,7 @@ test('a shape requires election evidence exactly when it deposes the leader and 
 });
 
 test('disk and damage faults hit at most a minority, except for the -all shapes', () => {
-  const some = situations(({ kind }) => kind === 'disk' || kind === 'damage');
+  const some = resolvedCases(({ kind }) => kind === 'disk' || kind === 'damage');
   fc.assert(
     fc.property(some, ({ shape, nodes, fault }) => {
       const isOfAll = shape.shape.endsWith('-all');
@@ -155,7 +155,9 @@ test('disk and damage faults hit at most a minority, except for the -all shapes'
 
 test('node faults hit the number of voters that their shape specifies', () => {
   const others = ['partition', 'disk', 'damage', 'rolling'];
-  const some = situations((nemesis) => !others.includes(nemesis.kind) && !steers(nemesis));
+  const some = resolvedCases(
+    (nemesis) => !others.includes(nemesis.kind) && !isAdminOperation(nemesis),
+  );
   fc.assert(
     fc.property(some, ({ shape, nodes, fault }) => {
       expect(fault.victims.filter((victim) => !nodes.includes(victim))).toEqual([]);
@@ -174,7 +176,7 @@ test('node faults hit the number of voters that their shape specifies', () => {
 
 test('slow, reset, loss and bandwidth faults affect exactly the links to and from their victims', () => {
   const kinds = ['slow', 'reset', 'loss', 'bandwidth'];
-  const some = situations(({ kind }) => kinds.includes(kind));
+  const some = resolvedCases(({ kind }) => kinds.includes(kind));
   fc.assert(
     fc.property(some, ({ nemesis, view: { nodes }, fault }) => {
       const touched = nodes.flatMap((from) =>
@@ -189,7 +191,7 @@ test('slow, reset, loss and bandwidth faults affect exactly the links to and fro
 });
 
 test('a slow fault delays by 50 to 200 ms with a jitter of at most half the delay', () => {
-  const some = situations(({ kind }) => kind === 'slow');
+  const some = resolvedCases(({ kind }) => kind === 'slow');
   fc.assert(
     fc.property(some, ({ fault }) => {
       const { delayNs = 0, jitterNs = 0 } = fault.value as Record<string, number>;
@@ -203,7 +205,7 @@ test('a slow fault delays by 50 to 200 ms with a jitter of at most half the dela
 
 test('clocks jump by 10 s to 30 days, forward or back', () => {
   const signs = new Set<number>();
-  const some = situations(({ kind }) => kind === 'clock');
+  const some = resolvedCases(({ kind }) => kind === 'clock');
   fc.assert(
     fc.property(some, ({ fault }) => {
       const { aheadNs = 0 } = fault.value as Record<string, number>;
@@ -216,7 +218,7 @@ test('clocks jump by 10 s to 30 days, forward or back', () => {
 });
 
 test('a rolling restart hits every voter exactly once', () => {
-  const some = situations(({ kind }) => kind === 'rolling');
+  const some = resolvedCases(({ kind }) => kind === 'rolling');
   fc.assert(
     fc.property(some, ({ nemesis, fault, nodes }) => {
       const order = defined(nemesis.named?.(fault), 'a rolling restart has an order');
@@ -227,7 +229,7 @@ test('a rolling restart hits every voter exactly once', () => {
 });
 
 test('a reset fault resets connections every 200 to 500 ms', () => {
-  const some = situations(({ kind }) => kind === 'reset');
+  const some = resolvedCases(({ kind }) => kind === 'reset');
   fc.assert(
     fc.property(some, ({ fault }) => {
       const { everyNs } = fault.value as Record<string, number>;
@@ -238,10 +240,10 @@ test('a reset fault resets connections every 200 to 500 ms', () => {
 });
 
 test('every partition cuts at least one link, and all but one-way cut both directions', () => {
-  const some = situations(({ kind }) => kind === 'partition');
+  const some = resolvedCases(({ kind }) => kind === 'partition');
   fc.assert(
     fc.property(some, ({ shape, fault }) => {
-      const cut = linksIn('partition', fault.value);
+      const cut = readLinks('partition', fault.value);
       expect(cut.length).toBeGreaterThan(0);
       const texts = new Set(cut.map(({ from, to }) => `${from}->${to}`));
       expect(texts.size).toBe(cut.length);
@@ -256,8 +258,9 @@ test('the one, minority and leader partitions isolate each victim and leave the 
     fc.property(partitions('one', 'minority', 'leader'), (situation) => {
       const { nodes, shape, fault } = situation;
       const others = nodes.filter((node) => !fault.victims.includes(node));
-      for (const victim of fault.victims) expect(seenBy(victim, situation)).toEqual([victim]);
-      for (const other of others) expect(seenBy(other, situation)).toEqual(others);
+      for (const victim of fault.victims)
+        expect(reachableFrom(victim, situation)).toEqual([victim]);
+      for (const other of others) expect(reachableFrom(other, situation)).toEqual(others);
       expect(others.length).toBeGreaterThanOrEqual(quorum(nodes.length));
       const count = shape.shape === 'minority' ? nodes.length - quorum(nodes.length) : 1;
       expect(fault.victims.length).toBe(count);
@@ -273,7 +276,7 @@ test('the halves and leader-minority partitions form two sides, one with exactly
       expect(others.length).toBe(quorum(nodes.length));
       for (const node of nodes) {
         const side = fault.victims.includes(node) ? fault.victims : others;
-        expect(seenBy(node, situation)).toEqual(side);
+        expect(reachableFrom(node, situation)).toEqual(side);
       }
     }),
   );
@@ -283,7 +286,7 @@ test('a partition also cuts its victims off from non-voting nodes', () => {
   const cutting = partitions('one', 'minority', 'majority', 'halves', 'leader', 'leader-minority');
   fc.assert(
     fc.property(cutting, ({ view: { nodes }, fault: { victims, value } }) => {
-      const cut = linksIn('partition', value).map(({ from, to }) => `${from}->${to}`);
+      const cut = readLinks('partition', value).map(({ from, to }) => `${from}->${to}`);
       for (const victim of victims) {
         for (const spare of nodes.filter((node) => !victims.includes(node))) {
           expect(cut).toContain(`${victim}->${spare}`);
@@ -299,9 +302,10 @@ test('the majority partition isolates a majority, so that no node reaches a quor
     fc.property(partitions('majority'), (situation) => {
       const { nodes, fault } = situation;
       expect(fault.victims.length).toBe(quorum(nodes.length));
-      for (const victim of fault.victims) expect(seenBy(victim, situation)).toEqual([victim]);
+      for (const victim of fault.victims)
+        expect(reachableFrom(victim, situation)).toEqual([victim]);
       for (const node of nodes) {
-        expect(seenBy(node, situation).length).toBeLessThan(quorum(nodes.length));
+        expect(reachableFrom(node, situation).length).toBeLessThan(quorum(nodes.length));
       }
     }),
   );
@@ -312,7 +316,7 @@ test('in a ring partition each node reaches a different majority, and none reach
     fc.property(partitions('ring'), (situation) => {
       const { nodes, fault } = situation;
       expect(fault.victims).toEqual(nodes);
-      const seen = nodes.map((node) => seenBy(node, situation));
+      const seen = nodes.map((node) => reachableFrom(node, situation));
       for (const some of seen) {
         expect(some.length).toBeGreaterThanOrEqual(quorum(nodes.length));
         expect(some.length).toBeLessThan(nodes.length);
@@ -330,10 +334,10 @@ test('a bridge partition separates two balanced sides, and one node reaches both
       const { nodes, fault } = situation;
       const [bridge, ...others] = nodes.filter((node) => !fault.victims.includes(node));
       expect(others).toEqual([]);
-      expect(seenBy(defined(bridge, 'one node is not a victim'), situation)).toEqual(nodes);
+      expect(reachableFrom(defined(bridge, 'one node is not a victim'), situation)).toEqual(nodes);
       const sides = new Map(
         fault.victims.map((node) => {
-          const side = seenBy(node, situation).filter((seen) => seen !== bridge);
+          const side = reachableFrom(node, situation).filter((seen) => seen !== bridge);
           return [side.join(), side];
         }),
       );
@@ -353,11 +357,11 @@ test('a one-way partition cuts either all outgoing or all incoming links of one 
       const victim = defined(fault.victims[0], 'the fault has a victim');
       expect(fault.victims).toEqual([victim]);
       const others = nodes.filter((node) => node !== victim);
-      const isMute = seenBy(victim, situation).length === 1;
+      const isMute = reachableFrom(victim, situation).length === 1;
       directions.add(isMute ? 'mute' : 'deaf');
-      expect(seenBy(victim, situation)).toEqual(isMute ? [victim] : nodes);
+      expect(reachableFrom(victim, situation)).toEqual(isMute ? [victim] : nodes);
       for (const other of others) {
-        expect(seenBy(other, situation)).toEqual(isMute ? nodes : others);
+        expect(reachableFrom(other, situation)).toEqual(isMute ? nodes : others);
       }
     }),
   );
@@ -381,7 +385,7 @@ test('any JSON fault value yields either valid links or a usage error', () => {
         value: value as ResolvedFault['value'],
       };
       for (const nemesis of nemeses.values()) {
-        const { links, refusal } = linksOrRefusal(nemesis, fault);
+        const { links, refusal } = linksOrError(nemesis, fault);
         expect(links?.length).not.toBe(0);
         expect((links ?? []).filter(({ from, to }) => from === to)).toEqual([]);
         const named = (links ?? []).flatMap(({ from, to }) => [from, to]);
@@ -394,9 +398,9 @@ test('any JSON fault value yields either valid links or a usage error', () => {
   );
 });
 
-function linksOrRefusal(nemesis: Nemesis, fault: ResolvedFault) {
+function linksOrError(nemesis: Nemesis, fault: ResolvedFault) {
   try {
-    if (steers(nemesis)) nemesis.check?.(fault);
+    if (isAdminOperation(nemesis)) nemesis.check?.(fault);
     return { links: nemesis.links?.(fault) };
   } catch (error) {
     if (error instanceof UserError) return { refusal: error };

@@ -28,7 +28,7 @@ export interface NodeShapesOptions {
   ): ResolvedFault['value'];
 }
 
-interface Choice {
+interface VictimSelection {
   readonly shape: string;
   readonly about: string;
   readonly nodesMin: number;
@@ -36,40 +36,43 @@ interface Choice {
   readonly choose: (view: ClusterView, random: Random) => readonly NodeId[] | undefined;
 }
 
-const some =
-  (count: (nodes: number) => number): Choice['choose'] =>
+const randomVoters =
+  (count: (nodes: number) => number): VictimSelection['choose'] =>
   ({ voters }, random) =>
     random.shuffle(voters).slice(0, count(voters.length));
 
-const CHOICES: readonly Choice[] = [
-  { shape: 'one', about: 'one random node', nodesMin: 1, choose: some(() => 1) },
+const SELECTIONS: readonly VictimSelection[] = [
+  { shape: 'one', about: 'one random node', nodesMin: 1, choose: randomVoters(() => 1) },
   {
     shape: 'minority',
     about: 'a random minority of nodes',
     nodesMin: 3,
-    choose: some(largestMinority),
+    choose: randomVoters(largestMinority),
   },
   {
     shape: 'majority',
     about: 'a random majority of nodes, so the rest has no quorum',
     nodesMin: 3,
-    choose: some(quorum),
+    choose: randomVoters(quorum),
   },
   { shape: 'all', about: 'every node', nodesMin: 2, choose: ({ voters }) => voters },
 ];
 
 /** Picks a random follower. Returns undefined while no leader is known. */
-export function oneFollower({ leader, voters }: ClusterView, random: Random): NodeId[] | undefined {
+export function pickFollower(
+  { leader, voters }: ClusterView,
+  random: Random,
+): NodeId[] | undefined {
   const followers = voters.filter((node) => node !== leader);
   return leader === undefined || followers.length === 0 ? undefined : [random.pick(followers)];
 }
 
-const FOLLOWER: Choice = {
+const FOLLOWER: VictimSelection = {
   shape: 'follower',
   about: 'one random follower',
   // With two nodes, the leader would lose its quorum.
   nodesMin: 3,
-  choose: oneFollower,
+  choose: pickFollower,
 };
 
 /**
@@ -79,7 +82,7 @@ const FOLLOWER: Choice = {
  */
 export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] {
   const { evidence, deposesLeader, nodesMin } = options;
-  const leader: Choice = {
+  const leader: VictimSelection = {
     shape: 'leader',
     about: 'the leader',
     // With two nodes, the remaining node has no quorum to be elected.
@@ -88,7 +91,7 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
     choose: ({ leader, voters }) =>
       leader === undefined || !voters.includes(leader) ? undefined : [leader],
   };
-  return [...CHOICES, leader, FOLLOWER].map((choice) => {
+  return [...SELECTIONS, leader, FOLLOWER].map((choice) => {
     const isLeader = choice === leader;
     const hitsLeader = isLeader && deposesLeader;
     return {

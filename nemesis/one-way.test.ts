@@ -9,7 +9,7 @@ import type { NodeStatus } from '../src/contracts/target.ts';
 import { defined } from '../src/lib/assert.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import { makeRaftTarget } from '../src/targets/raft/index.ts';
-import { namingLinks } from './fault-value.ts';
+import { makeLinksValue } from './fault-value.ts';
 import { partition } from './partition.ts';
 
 // The timeout is generous so that a busy machine does not fail the test.
@@ -63,7 +63,7 @@ async function cutLeader(isMute: boolean) {
   const links = others.map((other) =>
     isMute ? { from: before.leader, to: other } : { from: other, to: before.leader },
   );
-  const value = namingLinks(links);
+  const value = makeLinksValue(links);
   const fault = { victims: [before.leader], leader: undefined, value };
   const cut = await partition.inject(cluster, fault, 'one-way', systemClock());
   const after = await until(async () => {

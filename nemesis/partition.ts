@@ -11,19 +11,19 @@ import type { Random } from '../src/lib/prng.ts';
 import { leavesMajorities } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
 import { election } from './evidence.ts';
-import { eachAlone, linksIn, linksOf, namingLinks } from './fault-value.ts';
-import { largestMinority, oneFollower, quorum } from './node-shapes.ts';
+import { isolateEach, readLinks, readClusterLinks, makeLinksValue } from './fault-value.ts';
+import { largestMinority, pickFollower, quorum } from './node-shapes.ts';
 
 /** The shapes that cut the victims off from every quorum. */
-const CUT_OFF: readonly NemesisShape[] = [
+const ISOLATING_SHAPES: readonly NemesisShape[] = [
   {
     shape: 'one',
     about: 'isolates one random node',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: sides,
-    resolve: ({ nodes, voters }, random) => together(nodes, [random.pick(voters)]),
+    valueOn: twoSidesValue,
+    resolve: ({ nodes, voters }, random) => splitInTwo(nodes, [random.pick(voters)]),
   },
   {
     shape: 'minority',
@@ -31,8 +31,9 @@ const CUT_OFF: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: apart,
-    resolve: (view, random) => scattered(view, random, largestMinority(view.voters.length)),
+    valueOn: isolatedValue,
+    resolve: (view, random) =>
+      isolateRandomVoters(view, random, largestMinority(view.voters.length)),
   },
   {
     shape: 'majority',
@@ -40,9 +41,9 @@ const CUT_OFF: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: apart,
+    valueOn: isolatedValue,
     // The remaining nodes have no quorum either, but only the isolated nodes count as victims.
-    resolve: (view, random) => scattered(view, random, quorum(view.voters.length)),
+    resolve: (view, random) => isolateRandomVoters(view, random, quorum(view.voters.length)),
   },
   {
     shape: 'halves',
@@ -50,11 +51,11 @@ const CUT_OFF: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: sides,
+    valueOn: twoSidesValue,
     // With an even node count, the larger side gets half plus one. Equal halves would only show
     // that a store without a quorum waits.
     resolve: ({ nodes, voters }, random) =>
-      together(nodes, random.shuffle(voters).slice(quorum(voters.length))),
+      splitInTwo(nodes, random.shuffle(voters).slice(quorum(voters.length))),
   },
   {
     shape: 'leader',
@@ -62,9 +63,9 @@ const CUT_OFF: readonly NemesisShape[] = [
     hitsLeader: true,
     nodesMin: 3,
     evidence: [cutOffSide, election],
-    valueOn: sides,
+    valueOn: twoSidesValue,
     resolve: ({ nodes, leader }) =>
-      leader === undefined ? undefined : together(nodes, [leader], leader),
+      leader === undefined ? undefined : splitInTwo(nodes, [leader], leader),
   },
   {
     shape: 'leader-minority',
@@ -72,11 +73,11 @@ const CUT_OFF: readonly NemesisShape[] = [
     hitsLeader: true,
     nodesMin: 3,
     evidence: [cutOffSide, election],
-    valueOn: sides,
+    valueOn: twoSidesValue,
     resolve(view, random) {
       const { nodes, leader } = view;
       if (leader === undefined) return undefined;
-      return together(nodes, [leader, ...companions(view, leader, random)], leader);
+      return splitInTwo(nodes, [leader, ...pickLeaderCompanions(view, leader, random)], leader);
     },
   },
   {
@@ -87,10 +88,10 @@ const CUT_OFF: readonly NemesisShape[] = [
     isOnlyByName: true,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: sides,
+    valueOn: twoSidesValue,
     resolve(view, random) {
-      const follower = oneFollower(view, random);
-      return follower && together(view.nodes, follower);
+      const follower = pickFollower(view, random);
+      return follower && splitInTwo(view.nodes, follower);
     },
   },
 ];
@@ -99,7 +100,7 @@ const CUT_OFF: readonly NemesisShape[] = [
  * The shapes that leave indirect or one-way paths. The victims are the endpoints of the cut links,
  * and their clients need not be affected.
  */
-const PARTIAL: readonly NemesisShape[] = [
+const PARTIAL_SHAPES: readonly NemesisShape[] = [
   {
     shape: 'ring',
     about: 'each node reaches a different majority: its neighbours on a random ring',
@@ -108,8 +109,8 @@ const PARTIAL: readonly NemesisShape[] = [
     nodesMin: 4,
     evidence: [linksCut],
     resolve({ voters }, random) {
-      const links = linksBesides(random.shuffle(voters), voters);
-      return { victims: voters, leader: undefined, value: namingLinks(links) };
+      const links = nonNeighbourLinks(random.shuffle(voters), voters);
+      return { victims: voters, leader: undefined, value: makeLinksValue(links) };
     },
   },
   {
@@ -148,7 +149,7 @@ const PARTIAL: readonly NemesisShape[] = [
       const links = others.map((other) =>
         sends ? { from: victim, to: other } : { from: other, to: victim },
       );
-      return { victims: [victim], leader: undefined, value: namingLinks(links) };
+      return { victims: [victim], leader: undefined, value: makeLinksValue(links) };
     },
   },
 ];
@@ -163,21 +164,25 @@ export const partition: Nemesis = {
   requires: 'links',
   about: 'cuts links between nodes; clients still reach every node',
   band: { label: 'partition', light: '#b45309', dark: '#fbbf24' },
-  shapes: [...CUT_OFF, ...PARTIAL],
+  shapes: [...ISOLATING_SHAPES, ...PARTIAL_SHAPES],
   inject,
   async healAll(cluster) {
     await cluster.links?.healAll();
   },
-  links: ({ value }) => linksIn(partition.kind, value),
+  links: ({ value }) => readLinks(partition.kind, value),
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
   const control = defined(cluster.links, 'the partition fault requires link control');
-  return control.cut(linksOf(cluster, partition.kind, value));
+  return control.cut(readClusterLinks(cluster, partition.kind, value));
 }
 
 /** Picks the nodes that join the leader in the largest minority: one of 5 nodes, none of 3. */
-function companions({ voters, roles }: ClusterView, leader: NodeId, random: Random): NodeId[] {
+function pickLeaderCompanions(
+  { voters, roles }: ClusterView,
+  leader: NodeId,
+  random: Random,
+): NodeId[] {
   const others = random.shuffle(voters.filter((node) => node !== leader));
   const chosen: NodeId[] = [];
   for (const node of others) {
@@ -188,7 +193,7 @@ function companions({ voters, roles }: ClusterView, leader: NodeId, random: Rand
 }
 
 /** Splits the nodes into two sides. Non-voters join the majority, so they cannot relay traffic. */
-function together(
+function splitInTwo(
   nodes: readonly NodeId[],
   minority: readonly NodeId[],
   leader?: NodeId,
@@ -200,20 +205,30 @@ function together(
 }
 
 /** Returns the fault value that puts all victims on one side. */
-function sides(victims: readonly NodeId[], nodes: readonly NodeId[]): ResolvedFault['value'] {
-  return together(nodes, victims).value;
+function twoSidesValue(
+  victims: readonly NodeId[],
+  nodes: readonly NodeId[],
+): ResolvedFault['value'] {
+  return splitInTwo(nodes, victims).value;
 }
 
 /** Returns the fault value that isolates each victim. */
-function apart(victims: readonly NodeId[], nodes: readonly NodeId[]): ResolvedFault['value'] {
-  return { groups: eachAlone(nodes, victims) };
+function isolatedValue(
+  victims: readonly NodeId[],
+  nodes: readonly NodeId[],
+): ResolvedFault['value'] {
+  return { groups: isolateEach(nodes, victims) };
 }
 
 /** Isolates `count` random voters and leaves the other nodes connected. */
-function scattered({ nodes, voters }: ClusterView, random: Random, count: number): ResolvedFault {
+function isolateRandomVoters(
+  { nodes, voters }: ClusterView,
+  random: Random,
+  count: number,
+): ResolvedFault {
   const chosen = random.shuffle(voters).slice(0, count);
   const alone = nodes.filter((node) => chosen.includes(node));
-  return { victims: alone, leader: undefined, value: { groups: eachAlone(nodes, alone) } };
+  return { victims: alone, leader: undefined, value: { groups: isolateEach(nodes, alone) } };
 }
 
 /**
@@ -222,7 +237,7 @@ function scattered({ nodes, voters }: ClusterView, random: Random, count: number
  *
  * @param nodes - the nodes of `ring`, in the order in which to list the links
  */
-function linksBesides(ring: readonly NodeId[], nodes: readonly NodeId[]): readonly Link[] {
+function nonNeighbourLinks(ring: readonly NodeId[], nodes: readonly NodeId[]): readonly Link[] {
   const reach = Math.ceil((quorum(ring.length) - 1) / 2);
   const areApart = (from: NodeId, to: NodeId): boolean => {
     const steps = Math.abs(ring.indexOf(from) - ring.indexOf(to));

@@ -1,10 +1,10 @@
 import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
-import { allEnded } from '../src/lib/all-ended.ts';
+import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
-import { haveNoClients, notFelt } from './evidence.ts';
-import { victimsIn } from './fault-value.ts';
+import { haveNoClients, describeNoEffect } from './evidence.ts';
+import { requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Evidence that the paused nodes sent no response and that a request was affected. */
@@ -21,7 +21,7 @@ const stopped: Evidence = {
     }
     return fail + info + delayed > 0 || haveNoClients(fault)
       ? undefined
-      : notFelt('fail, time out or wait until the node resumed', fault);
+      : describeNoEffect('fail, time out or wait until the node resumed', fault);
   },
 };
 
@@ -44,19 +44,19 @@ export const pause: Nemesis = {
   async healAll(cluster) {
     const { processes } = cluster;
     if (processes !== undefined) {
-      await allEnded(cluster.nodes.map((node) => processes.resume(node)));
+      await awaitAllSettled(cluster.nodes.map((node) => processes.resume(node)));
     }
   },
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AsyncDisposable> {
   const processes = defined(cluster.processes, 'the pause fault requires process control');
-  const victims = victimsIn(cluster, pause.kind, fault);
+  const victims = requireVictims(cluster, pause.kind, fault);
   // If a pause throws, resume the nodes that were already paused.
   await using paused = new AsyncDisposableStack();
   paused.defer(async () => {
-    await allEnded(victims.map((victim) => processes.resume(victim)));
+    await awaitAllSettled(victims.map((victim) => processes.resume(victim)));
   });
-  await allEnded(victims.map((victim) => processes.pause(victim)));
+  await awaitAllSettled(victims.map((victim) => processes.pause(victim)));
   return paused.move();
 }

@@ -2,9 +2,9 @@ import type { Cluster, DiskFault } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { looksAt, SEE_DISKS, seenOf } from './disk-evidence.ts';
-import { ofEveryVictim } from './evidence.ts';
-import { victimsIn } from './fault-value.ts';
+import { diskObservations, SEE_DISKS, describeDisks } from './disk-evidence.ts';
+import { checkEveryVictim } from './evidence.ts';
+import { requireVictims } from './fault-value.ts';
 import { newProcess } from './kill.ts';
 import { nodeShapes } from './node-shapes.ts';
 
@@ -12,20 +12,20 @@ import { nodeShapes } from './node-shapes.ts';
 const unsyncedLost: Evidence = {
   name: 'unsynced-lost',
   missing: (fault) =>
-    ofEveryVictim(
+    checkEveryVictim(
       fault,
       (node) => {
-        const look = looksAt(fault, 'power-failure', node).at(-1);
-        if (look === undefined) {
+        const observation = diskObservations(fault, 'power-failure', node).at(-1);
+        if (observation === undefined) {
           return `the disk of ${node} to be inspected afterwards, but it was not`;
         }
-        if (!look.hasSynced) {
+        if (!observation.hasSynced) {
           return (
             `the disk of ${node} to keep synced data, but it did not: the disk is at fault, ` +
             'so the data loss is not a bug in the store'
           );
         }
-        return look.hasUnsynced
+        return observation.hasUnsynced
           ? `${node} to lose its unsynced data as in a power failure, but the data survived`
           : undefined;
       },
@@ -33,7 +33,7 @@ const unsyncedLost: Evidence = {
     ),
   isShown: () => true,
   seen: (fault) =>
-    seenOf(fault, 'power-failure', ({ hasUnsynced }) =>
+    describeDisks(fault, 'power-failure', ({ hasUnsynced }) =>
       hasUnsynced ? undefined : 'lost unsynced data',
     ),
 };
@@ -59,5 +59,5 @@ export const power: Nemesis = {
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<DiskFault> {
   const disks = defined(cluster.disks, 'the power fault requires disk control');
-  return disks.failPower(victimsIn(cluster, power.kind, fault));
+  return disks.failPower(requireVictims(cluster, power.kind, fault));
 }

@@ -3,7 +3,13 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
+import {
+  isolateEach,
+  type FaultValue,
+  readLinks,
+  readClusterLinks,
+  readNanoseconds,
+} from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 const EVERY_MS = { min: 200, max: 500 };
@@ -44,7 +50,7 @@ export const reset: Nemesis = {
     deposesLeader: false,
     nodesMin: 2,
     valueOf: (victims, nodes, random) => ({
-      groups: eachAlone(nodes, victims),
+      groups: isolateEach(nodes, victims),
       everyNs: random.integer(EVERY_MS.min, EVERY_MS.max) * MILLISECOND,
     }),
   }),
@@ -53,16 +59,16 @@ export const reset: Nemesis = {
     await cluster.links?.healAll();
   },
   links({ value }) {
-    everyNsIn(value);
-    return linksIn(reset.kind, value);
+    readIntervalNs(value);
+    return readLinks(reset.kind, value);
   },
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
   const control = defined(cluster.links, 'the reset fault requires link control');
-  return control.resetEvery(linksOf(cluster, reset.kind, value), everyNsIn(value));
+  return control.resetEvery(readClusterLinks(cluster, reset.kind, value), readIntervalNs(value));
 }
 
-function everyNsIn(value: FaultValue): number {
-  return nanosecondsIn(reset.kind, value, { name: 'everyNs', ...EVERY_NS });
+function readIntervalNs(value: FaultValue): number {
+  return readNanoseconds(reset.kind, value, { name: 'everyNs', ...EVERY_NS });
 }

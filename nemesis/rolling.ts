@@ -1,21 +1,21 @@
 import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
-import type { RestartKind, SeenFault } from '../src/contracts/machine.ts';
+import type { RestartKind, ObservedFault } from '../src/contracts/machine.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { lookAt, ofEveryVictim } from './evidence.ts';
-import { type FaultValue, nodesIn, requireKnown } from './fault-value.ts';
+import { lastObservation, checkEveryVictim } from './evidence.ts';
+import { type FaultValue, readNodes, requireKnown } from './fault-value.ts';
 
 /** Returns a message unless the node was restarted and is serving again. */
-function missingRestart(fault: InjectedFault, node: string): string | undefined {
-  const look = lookAt(fault, 'restart', node);
-  if (look === undefined) {
+function checkRestart(fault: InjectedFault, node: string): string | undefined {
+  const observation = lastObservation(fault, 'restart', node);
+  if (observation === undefined) {
     return `${node} to be restarted, but its turn never came: a node is stopped only while all others are serving`;
   }
-  const { pidBefore, pidAfter, servesNs } = look;
+  const { pidBefore, pidAfter, servesNs } = observation;
   if (pidBefore === null || pidAfter === null || pidBefore === pidAfter) {
     return `${node} to have a new process, but it had pid ${pidBefore}, then ${pidAfter}`;
   }
@@ -29,7 +29,7 @@ const restartedInTurn: Evidence = {
   name: 'restarted-in-turn',
   service: 'slow',
   missing(fault) {
-    const missing = ofEveryVictim(fault, (node) => missingRestart(fault, node));
+    const missing = checkEveryVictim(fault, (node) => checkRestart(fault, node));
     if (missing !== undefined) return missing;
     const { ok, fail, info } = fault.victimOperations;
     if (ok > 0) return undefined;
@@ -40,7 +40,9 @@ const restartedInTurn: Evidence = {
   },
   seen: (fault) =>
     fault.victims.flatMap((node) => {
-      const restart = fault.seen?.find((look) => look.type === 'restart' && look.node === node);
+      const restart = fault.seen?.find(
+        (observation) => observation.type === 'restart' && observation.node === node,
+      );
       if (restart?.type !== 'restart') return [];
       const { endedNs, servesNs } = restart;
       const took =
@@ -54,10 +56,10 @@ const versionChanged: Evidence = {
   name: 'version-changed',
   service: 'slow',
   missing: (fault) =>
-    ofEveryVictim(fault, (node) => missingRestart(fault, node) ?? missingChange(fault, node)),
+    checkEveryVictim(fault, (node) => checkRestart(fault, node) ?? checkVersionChange(fault, node)),
   seen: (fault) => [
     ...fault.victims.flatMap((node) => {
-      const version = lookAt(fault, 'restart', node)?.version;
+      const version = lastObservation(fault, 'restart', node)?.version;
       if (version === undefined) return [];
       const { before, after, reportedBefore, reportedAfter } = version;
       return [`${node} went from ${reportedBefore ?? before} to ${reportedAfter ?? after}`];
@@ -66,8 +68,8 @@ const versionChanged: Evidence = {
   ],
 };
 
-function missingChange(fault: InjectedFault, node: string): string | undefined {
-  const version = lookAt(fault, 'restart', node)?.version;
+function checkVersionChange(fault: InjectedFault, node: string): string | undefined {
+  const version = lastObservation(fault, 'restart', node)?.version;
   if (version === undefined || version.before === version.after) {
     return `${node} to change its version, but it was restarted with the same one`;
   }
@@ -89,18 +91,18 @@ export const rolling: Nemesis = {
   about: 'restarts one node at a time, waiting until all are serving again',
   band: { label: 'rolling restart', light: '#854d0e', dark: '#fcd34d' },
   shapes: [
-    shapeOf('stop', 'each node is stopped gracefully (SIGTERM)'),
-    shapeOf('kill', 'each node is killed (SIGKILL)'),
+    restartShape('stop', 'each node is stopped gracefully (SIGTERM)'),
+    restartShape('kill', 'each node is killed (SIGKILL)'),
     versionShape('upgrade', 'each node restarts with a newer version (--from, --to)'),
     versionShape('downgrade', 'each node restarts with an older version (--from, --to)'),
   ],
   inject,
   healAll: async (cluster) => cluster.restarts?.healAll(),
-  check: ({ value }) => void orderIn(value),
-  named: ({ value }) => orderIn(value),
+  check: ({ value }) => void readOrder(value),
+  named: ({ value }) => readOrder(value),
 };
 
-function shapeOf(shape: 'stop' | 'kill', about: string): NemesisShape {
+function restartShape(shape: 'stop' | 'kill', about: string): NemesisShape {
   const valueOf = (victims: readonly NodeId[], random: Random): FaultValue => ({
     order: random.shuffle(victims),
   });
@@ -138,12 +140,16 @@ function versionShape(shape: 'upgrade' | 'downgrade', about: string): NemesisSha
   };
 }
 
-async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<SeenFault> {
+async function inject(
+  cluster: Cluster,
+  fault: ResolvedFault,
+  shape: string,
+): Promise<ObservedFault> {
   const restarts = defined(cluster.restarts, 'the rolling fault requires restart control');
-  const order = requireKnown(cluster, rolling.kind, orderIn(fault.value));
-  return restarts.inTurn(order, KINDS.find((kind) => kind === shape) ?? 'stop');
+  const order = requireKnown(cluster, rolling.kind, readOrder(fault.value));
+  return restarts.restartInOrder(order, KINDS.find((kind) => kind === shape) ?? 'stop');
 }
 
-function orderIn(value: FaultValue): readonly NodeId[] {
-  return nodesIn(rolling.kind, value, 'order');
+function readOrder(value: FaultValue): readonly NodeId[] {
+  return readNodes(rolling.kind, value, 'order');
 }

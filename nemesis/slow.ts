@@ -4,7 +4,13 @@ import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { isHiddenFromClients } from './evidence.ts';
-import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
+import {
+  isolateEach,
+  type FaultValue,
+  readLinks,
+  readClusterLinks,
+  readNanoseconds,
+} from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
@@ -13,7 +19,7 @@ const DELAY_MS = { min: 50, max: 200 };
 const DELAY_NS_MAX = 60 * SECOND;
 
 /** Evidence that the links delayed traffic and that an operation on a victim was slowed. */
-const slowed: Evidence = {
+const trafficDelayed: Evidence = {
   name: 'slowed',
   service: 'slow',
   missing(fault) {
@@ -24,8 +30,8 @@ const slowed: Evidence = {
         'or send nothing to each other: see their logs'
       );
     }
-    const { ok, fail, info, slowed: felt = 0 } = victimOperations;
-    if (felt > 0 || isHiddenFromClients(fault)) return undefined;
+    const { ok, fail, info, slowed: slowedCount = 0 } = victimOperations;
+    if (slowedCount > 0 || isHiddenFromClients(fault)) return undefined;
     const found = ok + fail + info === 0 ? 'none was sent' : `all ${ok + fail + info} took less`;
     return (
       `an operation on the victims to take at least the delay, but ${found}: use more clients ` +
@@ -36,7 +42,7 @@ const slowed: Evidence = {
     links === undefined
       ? []
       : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes delayed`],
-  delayNs: (value) => delayIn(value).delayNs,
+  delayNs: (value) => readDelay(value).delayNs,
 };
 
 /**
@@ -49,14 +55,14 @@ export const slow: Nemesis = {
   about: 'delays traffic between nodes by 50 to 200 ms, with jitter',
   band: { label: 'slow', light: '#1d4ed8', dark: '#60a5fa' },
   shapes: nodeShapes({
-    evidence: [slowed],
+    evidence: [trafficDelayed],
     deposesLeader: false,
     nodesMin: 2,
     valueOf(victims, nodes, random) {
       const delayMs = random.integer(DELAY_MS.min, DELAY_MS.max);
       const jitterMs = random.integer(Math.floor(delayMs / 10), Math.floor(delayMs / 2));
       return {
-        groups: eachAlone(nodes, victims),
+        groups: isolateEach(nodes, victims),
         delayNs: delayMs * MILLISECOND,
         jitterNs: jitterMs * MILLISECOND,
       };
@@ -67,22 +73,22 @@ export const slow: Nemesis = {
     await cluster.links?.healAll();
   },
   links({ value }) {
-    delayIn(value);
-    return linksIn(slow.kind, value);
+    readDelay(value);
+    return readLinks(slow.kind, value);
   },
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
   const control = defined(cluster.links, 'the slow fault requires link control');
-  return control.slow(linksOf(cluster, slow.kind, value), delayIn(value));
+  return control.slow(readClusterLinks(cluster, slow.kind, value), readDelay(value));
 }
 
-function delayIn(value: FaultValue): LinkDelay {
+function readDelay(value: FaultValue): LinkDelay {
   const max = DELAY_NS_MAX;
-  const delayNs = nanosecondsIn(slow.kind, value, { name: 'delayNs', min: 1, max });
+  const delayNs = readNanoseconds(slow.kind, value, { name: 'delayNs', min: 1, max });
   const half = Math.floor(delayNs / 2);
   return {
     delayNs,
-    jitterNs: nanosecondsIn(slow.kind, value, { name: 'jitterNs', min: 0, max: half }),
+    jitterNs: readNanoseconds(slow.kind, value, { name: 'jitterNs', min: 0, max: half }),
   };
 }

@@ -1,10 +1,16 @@
-import type { AdminRequest, Cluster, Steered } from '../src/contracts/cluster.ts';
+import type { AdminRequest, Cluster, AdminFault } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { nodesIn, requireKnown } from './fault-value.ts';
-import { namesOf, notDone, SEE_NODES, seenOf, told } from './steering-evidence.ts';
+import { readNodes, requireKnown } from './fault-value.ts';
+import {
+  requestedNodes,
+  findFailedRequest,
+  SEE_NODES,
+  describeRequest,
+  describeFailedRequest,
+} from './admin-evidence.ts';
 
 /** Evidence that each target became leader in turn, each in a higher term. */
 const ledByTarget: Evidence = {
@@ -14,21 +20,21 @@ const ledByTarget: Evidence = {
     if (requests.length === 0) {
       return `a leadership transfer, but none was requested: ${SEE_NODES}`;
     }
-    const undone = notDone(requests);
-    if (undone !== undefined) {
-      const who = namesOf(undone.asked).join(', ');
-      return `${who} to become leader on request, but ${told(undone)}: ${SEE_NODES}`;
+    const failedRequest = findFailedRequest(requests);
+    if (failedRequest !== undefined) {
+      const who = requestedNodes(failedRequest.asked).join(', ');
+      return `${who} to become leader on request, but ${describeFailedRequest(failedRequest)}: ${SEE_NODES}`;
     }
     const unmoved = requests.find(({ led }) => led === undefined || led.term <= led.termBefore);
     if (unmoved === undefined || isScheduled) return undefined;
     return (
-      `${namesOf(unmoved.asked).join(', ')} to lead a higher term than the previous leader, ` +
+      `${requestedNodes(unmoved.asked).join(', ')} to lead a higher term than the previous leader, ` +
       `but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODES}`
     );
   },
   seen: ({ requests = [] }) =>
     requests.map((request) =>
-      seenOf(request, 'lead', `led term ${request.led?.term ?? 'unknown'}`),
+      describeRequest(request, 'lead', `led term ${request.led?.term ?? 'unknown'}`),
     ),
 };
 
@@ -42,7 +48,7 @@ const SHAPES: readonly NemesisShape[] = [
     valueOn: (victims) => ({ to: victims }),
     resolve({ voters, leader }, random) {
       const [to] = random.shuffle(voters.filter((node) => node !== leader));
-      return leader === undefined || to === undefined ? undefined : handingOver(voters, [to]);
+      return leader === undefined || to === undefined ? undefined : makeTransferFault(voters, [to]);
     },
   },
   {
@@ -55,7 +61,7 @@ const SHAPES: readonly NemesisShape[] = [
     resolve({ voters, leader }, random) {
       if (leader === undefined || voters.length < 2) return undefined;
       const others = random.shuffle(voters.filter((node) => node !== leader));
-      return handingOver(voters, voters.includes(leader) ? [...others, leader] : others);
+      return makeTransferFault(voters, voters.includes(leader) ? [...others, leader] : others);
     },
   },
 ];
@@ -73,13 +79,13 @@ export const transfer: Nemesis = {
   inject,
   // Any leader is valid, so there is nothing to undo.
   healAll: async () => {},
-  check: ({ value }) => void nodesIn(transfer.kind, value, 'to'),
-  named: ({ value }) => nodesIn(transfer.kind, value, 'to'),
+  check: ({ value }) => void readNodes(transfer.kind, value, 'to'),
+  named: ({ value }) => readNodes(transfer.kind, value, 'to'),
 };
 
-async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<Steered> {
+async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AdminFault> {
   const control = defined(cluster.leadership, 'the transfer fault requires leadership control');
-  const targets = nodesIn(transfer.kind, value, 'to');
+  const targets = readNodes(transfer.kind, value, 'to');
   const requests: AdminRequest[] = [];
   for (const to of requireKnown(cluster, transfer.kind, targets)) {
     requests.push(await control.transfer(to));
@@ -88,7 +94,7 @@ async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<Steer
 }
 
 /** @param to - the targets, in transfer order */
-function handingOver(voters: readonly NodeId[], to: readonly NodeId[]): ResolvedFault {
+function makeTransferFault(voters: readonly NodeId[], to: readonly NodeId[]): ResolvedFault {
   return {
     // Sort by node order so that equivalent faults have equal values.
     victims: voters.filter((node) => to.includes(node)),

@@ -1,6 +1,6 @@
 import type { Workload } from '../src/contracts/workload.ts';
-import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
-import { readOf } from './register-keys.ts';
+import { growingCollections, GROWING_SETTINGS, growingEffects } from './elements.ts';
+import { finalRead } from './register-keys.ts';
 
 /** Appends to lists. A read returns the entire list, which reveals the order of the appends. */
 export const append: Workload = {
@@ -12,6 +12,7 @@ export const append: Workload = {
   mutations: ['append'],
   settings: GROWING_SETTINGS,
   effects: growingEffects,
-  lookAt: readOf,
-  generator: (options, random) => growing({ put: 'append', look: 'read' }, options, random),
+  finalReadsFor: finalRead,
+  generator: (options, random) =>
+    growingCollections({ put: 'append', read: 'read' }, options, random),
 };

@@ -1,7 +1,7 @@
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type {
   Effect,
-  Source,
+  OperationSource,
   Workload,
   WorkloadOptions,
   WorkloadSetting,
@@ -10,9 +10,16 @@ import { each, limit } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys, READ_SHARE } from './keys.ts';
+import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
-import { GROUP_OPS, lettersOf, type Part, partsOf, READ, transaction } from './transactions.ts';
+import {
+  GROUP_OPS,
+  lettersOf,
+  type MicroOp,
+  microOpsOf,
+  READ,
+  transaction,
+} from './transactions.ts';
 
 const ACCOUNTS: WorkloadSetting = {
   name: 'accounts',
@@ -51,17 +58,22 @@ export const bank: Workload = {
   effects({ value }, ok) {
     if (ok.applied === false) return [];
     // Include the account: the same balance may occur several times.
-    return partsOf(ok.value ?? value).flatMap(([word, letter, its]): readonly Effect[] =>
-      its === null || word === 'if'
+    return microOpsOf(ok.value ?? value).flatMap(([kind, letter, amount]): readonly Effect[] =>
+      amount === null || kind === 'if'
         ? []
-        : [{ type: word === 'read' ? 'read' : 'wrote', value: `${letter} ${JSON.stringify(its)}` }],
+        : [
+            {
+              type: kind === 'read' ? 'read' : 'wrote',
+              value: `${letter} ${JSON.stringify(amount)}`,
+            },
+          ],
     );
   },
-  lookAt: (key) => [transaction(key, lettersOf(ACCOUNTS.fallback).map(READ))],
+  finalReadsFor: (key) => [transaction(key, lettersOf(ACCOUNTS.fallback).map(READ))],
   generator(options, random) {
     const letters = lettersOf(settingOf(options, ACCOUNTS));
     const readAll = (key: string): Invocation => transaction(key, letters.map(READ));
-    return onKeys({
+    return keyedGenerator({
       keys: settingOf(options, KEYS),
       options,
       random,
@@ -76,12 +88,12 @@ function bankSource(
   letters: readonly string[],
   options: WorkloadOptions,
   random: Random,
-): Source {
+): OperationSource {
   const readShare = settingOf(options, READ_SHARE);
   const opening = settingOf(options, BALANCE);
   /** The latest known balances; empty until a client has seen the accounts open. */
   const balances = new Map<string, number>();
-  const change = (): readonly Part[] =>
+  const change = (): readonly MicroOp[] =>
     balances.size < letters.length ? open(letters, opening) : transfer(balances, random);
   const all = mix(
     [
@@ -95,23 +107,23 @@ function bankSource(
     completed(_, invocation: Invocation, completion: Completion) {
       if (invocation.key !== key || completion.type !== 'ok' || completion.applied === false)
         return;
-      for (const [word, letter, value] of partsOf(completion.value)) {
-        if (word !== 'if' && typeof value === 'number') balances.set(letter, value);
+      for (const [kind, letter, value] of microOpsOf(completion.value)) {
+        if (kind !== 'if' && typeof value === 'number') balances.set(letter, value);
       }
     },
   };
 }
 
 /** Opens all accounts in one transaction, if none exists yet. */
-function open(letters: readonly string[], balance: number): readonly Part[] {
+function open(letters: readonly string[], balance: number): readonly MicroOp[] {
   return [
-    ...letters.map((letter): Part => ['if', letter, null]),
-    ...letters.map((letter): Part => ['write', letter, balance]),
+    ...letters.map((letter): MicroOp => ['if', letter, null]),
+    ...letters.map((letter): MicroOp => ['write', letter, balance]),
   ];
 }
 
 /** Moves some or all money from an account that has any to another account. */
-function transfer(balances: ReadonlyMap<string, number>, random: Random): readonly Part[] {
+function transfer(balances: ReadonlyMap<string, number>, random: Random): readonly MicroOp[] {
   const accounts = random.shuffle([...balances]);
   const [from, has] = defined(
     accounts.find(([, balance]) => balance > 0) ?? accounts[0],

@@ -1,8 +1,13 @@
-import type { Asked, Generator, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import type {
+  DrawRequest,
+  Generator,
+  Workload,
+  WorkloadSetting,
+} from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import { invoke } from './generator/draws.ts';
 import { READ_SHARE } from './keys.ts';
-import { HandedOut, READ, readOf, registerEffects } from './register-keys.ts';
+import { ValueGenerator, READ, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 const REGISTERS: WorkloadSetting = {
@@ -15,9 +20,9 @@ const REGISTERS: WorkloadSetting = {
 };
 
 /** The number of hot registers, which are written repeatedly. They are the first ones created. */
-const BUSY = 4;
+const HOT_REGISTERS = 4;
 /** The fraction of reads that go to hot registers. The other reads cycle through all registers. */
-const BUSY_SHARE = 0.4;
+const HOT_SHARE = 0.4;
 /** The fraction of writes that create a register, until the limit is reached. */
 const NEW_SHARE = 0.1;
 
@@ -42,36 +47,37 @@ export const churn: Workload = {
   settings: [READ_SHARE, REGISTERS],
   hasLastingKeys: true,
   effects: registerEffects,
-  lookAt: readOf,
+  finalReadsFor: finalRead,
   generator(options, random): Generator {
     const readShare = settingOf(options, READ_SHARE);
     const registersMax = settingOf(options, REGISTERS);
-    const registers: { readonly key: string; readonly values: HandedOut }[] = [];
+    const registers: { readonly key: string; readonly values: ValueGenerator }[] = [];
     /** The register that each client reads next. */
-    const places = new Map<number, number>();
-    const read = ({ client }: Asked) => {
-      if (random.float() < BUSY_SHARE) {
-        return READ(random.pick(registers.slice(0, BUSY)).key);
+    const nextRead = new Map<number, number>();
+    const read = ({ client }: DrawRequest) => {
+      if (random.float() < HOT_SHARE) {
+        return READ(random.pick(registers.slice(0, HOT_REGISTERS)).key);
       }
-      const known = places.get(client) ?? random.integer(0, registers.length - 1);
+      const known = nextRead.get(client) ?? random.integer(0, registers.length - 1);
       const at = known < registers.length ? known : 0;
-      places.set(client, at + 1);
+      nextRead.set(client, at + 1);
       return READ(defined(registers[at], 'the register exists').key);
     };
     const write = () => {
       const isNew =
-        registers.length < BUSY || (registers.length < registersMax && random.float() < NEW_SHARE);
+        registers.length < HOT_REGISTERS ||
+        (registers.length < registersMax && random.float() < NEW_SHARE);
       if (isNew) {
-        const values = new HandedOut({ ...options, values: undefined }, random);
+        const values = new ValueGenerator({ ...options, values: undefined }, random);
         registers.push({ key: `k${registers.length}`, values });
       }
-      const at = isNew ? registers.length - 1 : random.integer(0, BUSY - 1);
+      const at = isNew ? registers.length - 1 : random.integer(0, HOT_REGISTERS - 1);
       const { key, values } = defined(registers[at], 'the register exists');
       return { f: 'write', key, value: values.draw() };
     };
     return {
-      next: (asked) =>
-        invoke(registers.length > 0 && random.float() < readShare ? read(asked) : write()),
+      next: (request) =>
+        invoke(registers.length > 0 && random.float() < readShare ? read(request) : write()),
       finalReads: () => registers.map(({ key }) => READ(key)),
       takeFinishedKeys: () => [],
     };

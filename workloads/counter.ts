@@ -1,8 +1,8 @@
 import type { Workload } from '../src/contracts/workload.ts';
 import { each } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
-import { KEYS, onKeys, READ_SHARE } from './keys.ts';
-import { READ, readOf } from './register-keys.ts';
+import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { READ, finalRead } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /**
@@ -24,10 +24,10 @@ export const counter: Workload = {
   effects({ f }, { value }) {
     return [{ type: f === 'incr' ? 'wrote' : 'read', value }];
   },
-  lookAt: readOf,
+  finalReadsFor: finalRead,
   generator(options, random) {
     const readShare = settingOf(options, READ_SHARE);
-    return onKeys({
+    return keyedGenerator({
       keys: settingOf(options, KEYS),
       options,
       random,
@@ -41,7 +41,7 @@ export const counter: Workload = {
           random,
         );
       },
-      lookAt: readOf,
+      lookAt: finalRead,
     });
   },
 };

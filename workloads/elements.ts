@@ -7,7 +7,7 @@ import type {
 import { each, limit } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys, READ_SHARE } from './keys.ts';
+import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 export const ELEMENTS: WorkloadSetting = {
@@ -27,14 +27,14 @@ export const ELEMENTS: WorkloadSetting = {
  * @param put - the function that adds an element
  * @param read - the function that returns all elements
  */
-export function growing(
-  { put, look }: { readonly put: string; readonly look: string },
+export function growingCollections(
+  { put, read }: { readonly put: string; readonly read: string },
   options: WorkloadOptions,
   random: Random,
 ): Generator {
   const readShare = settingOf(options, READ_SHARE);
   const operations = Math.ceil(settingOf(options, ELEMENTS) / (1 - readShare));
-  return onKeys({
+  return keyedGenerator({
     keys: settingOf(options, KEYS),
     options,
     random,
@@ -44,14 +44,14 @@ export function growing(
         operations,
         mix(
           [
-            { weight: readShare, source: each(() => ({ f: look, key, value: null })) },
+            { weight: readShare, source: each(() => ({ f: read, key, value: null })) },
             { weight: 1 - readShare, source: each(() => ({ f: put, key, value: next++ })) },
           ],
           random,
         ),
       );
     },
-    lookAt: (key) => [{ f: look, key, value: null }],
+    lookAt: (key) => [{ f: read, key, value: null }],
   });
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../src/lib/prng.ts';
 import { workloads } from './index.ts';
-import { partsOf } from './transactions.ts';
+import { microOpsOf } from './transactions.ts';
 
 const ALL = [...workloads.values()].filter(({ isolationBy }) => isolationBy === 'dependencies');
 
@@ -12,16 +12,16 @@ test.each(ALL)(
     const generator = workload.generator(options, makeRandom('keys'));
     const parts = Array.from({ length: 2_000 }, (_, nowNs) => {
       const draw = generator.next({ process: 0, client: 0, nowNs });
-      return draw.type === 'invoke' ? partsOf(draw.invocation.value) : [];
+      return draw.type === 'invoke' ? microOpsOf(draw.invocation.value) : [];
     }).flat();
-    const writes = parts.filter(([word]) => word !== 'r');
+    const writes = parts.filter(([kind]) => kind !== 'r');
     expect(writes.length).toBeGreaterThan(500);
     expect(new Set(writes.map((part) => JSON.stringify(part))).size).toBe(writes.length);
     // The last transaction on a key may write it four times.
     expect(Math.max(...writes.map(([, , value]) => Number(value)))).toBeLessThanOrEqual(8);
-    const last = generator.finalReads().map(({ value }) => partsOf(value));
+    const last = generator.finalReads().map(({ value }) => microOpsOf(value));
     expect(Math.max(...last.map(({ length }) => length))).toBe(32);
-    expect(new Set(last.flat().map(([word, key]) => `${word} ${key}`))).toEqual(
+    expect(new Set(last.flat().map(([kind, key]) => `${kind} ${key}`))).toEqual(
       new Set(parts.map(([, key]) => `r ${key}`)),
     );
   },

@@ -11,7 +11,7 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
-import { type Part, partsOf } from './transactions.ts';
+import { type MicroOp, microOpsOf } from './transactions.ts';
 
 /** The number of keys per final read transaction. etcd and the Raft node accept at most 128. */
 const FINAL_KEYS_AT_ONCE = 32;
@@ -41,7 +41,7 @@ export interface Access {
 }
 
 /** The definition of a workload whose transactions are checked by their dependency graph. */
-interface Pattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
+interface IsolationPattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
   readonly model: 'list-append' | 'rw-transactions';
   readonly settings: readonly WorkloadSetting[];
   /** Draws one transaction. */
@@ -49,7 +49,7 @@ interface Pattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
 }
 
 /** Transactions of random length that read and write random active keys. */
-export const RANDOM_ACCESSES: Pick<Pattern, 'settings' | 'draw'> = {
+export const RANDOM_ACCESSES: Pick<IsolationPattern, 'settings' | 'draw'> = {
   settings: [READ_SHARE, KEYS, LENGTH],
   draw: (options, random) =>
     Array.from({ length: random.integer(1, settingOf(options, LENGTH)) }, () => ({
@@ -62,7 +62,7 @@ export const RANDOM_ACCESSES: Pick<Pattern, 'settings' | 'draw'> = {
  * Creates a workload of multi-key transactions. No value is written twice to a key, so a read
  * identifies the transaction that it saw. Every written key is read at the end.
  */
-export function isolationWorkload({ draw, settings, ...named }: Pattern): Workload {
+export function isolationWorkload({ draw, settings, ...named }: IsolationPattern): Workload {
   const writeKind = named.model === 'list-append' ? 'append' : 'w';
   return {
     ...named,
@@ -70,8 +70,8 @@ export function isolationWorkload({ draw, settings, ...named }: Pattern): Worklo
     functions: ['txn'],
     mutations: ['txn'],
     settings: [...settings, KEY_WRITES],
-    effects: (_, { value }) => partsOf(value).map(effectOf),
-    lookAt: (key) => [readAll([key])],
+    effects: (_, { value }) => microOpsOf(value).map(effectOf),
+    finalReadsFor: (key) => [readAll([key])],
     generator(options, random): Generator {
       const keys = new ActiveKeys(writeKind, options);
       return {
@@ -84,13 +84,13 @@ export function isolationWorkload({ draw, settings, ...named }: Pattern): Worklo
   };
 }
 
-function effectOf([word, key, value]: Part): Effect {
+function effectOf([kind, key, value]: MicroOp): Effect {
   const latest: Json = Array.isArray(value) ? (value.at(-1) ?? null) : value;
-  return { type: word === 'r' ? 'read' : 'wrote', key, value: latest };
+  return { type: kind === 'r' ? 'read' : 'wrote', key, value: latest };
 }
 
 function readAll(keys: readonly string[]): Invocation {
-  return { f: 'txn', value: keys.map((key): Part => ['r', key, null]) };
+  return { f: 'txn', value: keys.map((key): MicroOp => ['r', key, null]) };
 }
 
 interface ActiveKey {
@@ -114,7 +114,7 @@ class ActiveKeys {
   transaction(accesses: readonly Access[]): Invocation {
     // Replace keys first, so that a slot refers to one key throughout a transaction.
     for (const { slot } of accesses) this.#renew(slot);
-    const value = accesses.map(({ type, slot }): Part => {
+    const value = accesses.map(({ type, slot }): MicroOp => {
       const key = defined(this.#bySlot.get(slot), 'the slot has a key');
       key.accesses++;
       return type === 'read' ? ['r', key.name, null] : [this.#writeKind, key.name, ++key.writes];

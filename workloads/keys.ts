@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type {
   Generator,
-  Source,
+  OperationSource,
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
@@ -29,13 +29,13 @@ export const KEYS: WorkloadSetting = {
 };
 
 /** The options of a workload on independent objects, each of which is one key. */
-export interface OnKeys {
+export interface KeyedWorkloadOptions {
   /** The number of objects that are active at a time. */
   readonly keys: number;
   readonly options: WorkloadOptions;
   readonly random: Random;
   /** Creates the operations of one object. Each must carry the object's key. */
-  readonly source: (key: string) => Source;
+  readonly source: (key: string) => OperationSource;
   /** Returns the final operations on an object, which are sent to every node at the end. */
   readonly lookAt: (key: string) => readonly Invocation[];
   /** The number of recent objects that get final operations. Active objects always do. */
@@ -51,8 +51,8 @@ export interface OnKeys {
  * violations: hot keys, which all clients use at once, and cold keys, which live for seconds and so
  * span a fault.
  */
-export function onKeys(parts: OnKeys): Generator {
-  const { keys, options, random, source, lookAt, finalKeys = FINAL_KEYS, finished } = parts;
+export function keyedGenerator(keyed: KeyedWorkloadOptions): Generator {
+  const { keys, options, random, source, lookAt, finalKeys = FINAL_KEYS, finished } = keyed;
   const rotation = new KeyRotation(
     {
       weights: Array.from({ length: keys }, (_, i) => 1 / (i + 1) ** 2),
@@ -63,8 +63,8 @@ export function onKeys(parts: OnKeys): Generator {
     random,
   );
   return {
-    next: (asked) => rotation.next(asked),
-    completed: (...told) => rotation.completed(...told),
+    next: (request) => rotation.next(request),
+    completed: (...args) => rotation.completed(...args),
     finalReads: () => rotation.lastKeys().flatMap(lookAt),
     takeFinishedKeys: () => {
       const taken = rotation.takeFinishedKeys();

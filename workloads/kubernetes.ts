@@ -1,9 +1,15 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
-import type { Asked, Draw, Source, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import type {
+  DrawRequest,
+  Draw,
+  OperationSource,
+  Workload,
+  WorkloadSetting,
+} from '../src/contracts/workload.ts';
 import { invoke } from './generator/draws.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys } from './keys.ts';
+import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 const NAMESPACES: WorkloadSetting = {
@@ -47,16 +53,16 @@ export const kubernetes: Workload = {
   settings: [NAMESPACES, OBJECTS],
   effects(invocation, ok) {
     const type = isAppliedWrite(invocation, ok) ? 'wrote' : 'read';
-    return versionsIn(invocation, ok).flatMap(({ value }) =>
+    return extractVersions(invocation, ok).flatMap(({ value }) =>
       value === null ? [] : [{ type, value }],
     );
   },
-  lookAt: (key) => [{ f: 'list', key, value: null }],
+  finalReadsFor: (key) => [{ f: 'list', key, value: null }],
   generator(options, random) {
     const names = Array.from({ length: settingOf(options, OBJECTS) }, (_, i) => `pod-${i}`);
     const sources = new Map<string, Controllers>();
     const keys = settingOf(options, NAMESPACES);
-    return onKeys({
+    return keyedGenerator({
       keys,
       finalKeys: 2 * keys,
       options: { ...options, keyOps: Math.min(options.keyOps, OPERATIONS_MAX) },
@@ -66,7 +72,10 @@ export const kubernetes: Workload = {
         sources.set(key, source);
         return source;
       },
-      lookAt: (key) => [...kubernetes.lookAt(key), ...(sources.get(key)?.watchOfAll() ?? [])],
+      lookAt: (key) => [
+        ...kubernetes.finalReadsFor(key),
+        ...(sources.get(key)?.watchOfAll() ?? []),
+      ],
       finished: (key) => sources.delete(key),
     });
   },
@@ -75,7 +84,7 @@ export const kubernetes: Workload = {
 type Ok = Extract<Completion, { type: 'ok' }>;
 /** An object as of revision `mod`. Its value is null when it is absent. */
 type Version = { readonly name: string; readonly mod: number; readonly value: Json };
-type Answer = { readonly revision?: number; readonly objects?: readonly Version[] };
+type ListResponse = { readonly revision?: number; readonly objects?: readonly Version[] };
 type Cache = Map<string, Version>;
 
 function isAppliedWrite({ f }: Invocation, { applied }: Ok): boolean {
@@ -83,8 +92,8 @@ function isAppliedWrite({ f }: Invocation, { applied }: Ok): boolean {
 }
 
 /** Returns the object versions in a response. The checker reports malformed responses. */
-function versionsIn(invocation: Invocation, ok: Ok): readonly Version[] {
-  const { revision = 0, objects } = (ok.value ?? {}) as Answer;
+function extractVersions(invocation: Invocation, ok: Ok): readonly Version[] {
+  const { revision = 0, objects } = (ok.value ?? {}) as ListResponse;
   if (isAppliedWrite(invocation, ok)) {
     const { name, value = null } = invocation.value as { name: string; value?: Json };
     return [{ name, mod: revision, value }];
@@ -93,7 +102,7 @@ function versionsIn(invocation: Invocation, ok: Ok): readonly Version[] {
   return Array.isArray(versions) ? (versions.filter(Boolean) as readonly Version[]) : [];
 }
 
-function learn(cache: Cache, versions: readonly Version[]): Cache {
+function updateCache(cache: Cache, versions: readonly Version[]): Cache {
   for (const version of versions) {
     if (version.mod > (cache.get(version.name)?.mod ?? 0)) cache.set(version.name, version);
   }
@@ -101,7 +110,7 @@ function learn(cache: Cache, versions: readonly Version[]): Cache {
 }
 
 /** Makes the operations on one namespace. */
-class Controllers implements Source {
+class Controllers implements OperationSource {
   readonly #key: string;
   readonly #names: readonly string[];
   readonly #random: Random;
@@ -124,7 +133,7 @@ class Controllers implements Source {
     this.#random = random;
   }
 
-  next({ client, process }: Asked): Draw {
+  next({ client, process }: DrawRequest): Draw {
     this.#clientByProcess.set(process, client);
     return invoke({ ...this.#draw(client), key: this.#key });
   }
@@ -152,21 +161,22 @@ class Controllers implements Source {
 
   #answered(client: number, invocation: Invocation, ok: Ok): void {
     const { f, value } = invocation;
-    const versions = versionsIn(invocation, ok);
-    const { revision = 0 } = (ok.value ?? {}) as Answer;
-    learn(this.#newest, versions);
+    const versions = extractVersions(invocation, ok);
+    const { revision = 0 } = (ok.value ?? {}) as ListResponse;
+    updateCache(this.#newest, versions);
     for (const { mod } of versions) {
       this.#first = Math.min(this.#first, mod);
       this.#last = Math.max(this.#last, mod);
     }
     if (ok.applied === false && versions.length === 0) {
-      learn(this.#newest, [{ name: (value as Version).name, mod: revision, value: null }]);
+      updateCache(this.#newest, [{ name: (value as Version).name, mod: revision, value: null }]);
     }
     if (f === 'grant') this.#leases.push({ lease: ok.value, expires: value !== null });
-    if (f === 'list') this.#informers.set(client, { revision, cache: learn(new Map(), versions) });
+    if (f === 'list')
+      this.#informers.set(client, { revision, cache: updateCache(new Map(), versions) });
     const informer = this.#informers.get(client);
     if (f === 'watch' && informer !== undefined) {
-      learn(informer.cache, versions);
+      updateCache(informer.cache, versions);
       informer.revision = versions.at(-1)?.mod ?? informer.revision;
     }
   }

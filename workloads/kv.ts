@@ -2,7 +2,7 @@ import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
 import type {
   Effect,
-  Source,
+  OperationSource,
   Workload,
   WorkloadOptions,
   WorkloadSetting,
@@ -11,8 +11,8 @@ import { atMost, each, limit } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys, READ_SHARE } from './keys.ts';
-import { HandedOut } from './register-keys.ts';
+import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { ValueGenerator } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The fractions of the mutations on keys without appends. */
@@ -62,11 +62,11 @@ export const kv: Workload = {
         return [];
     }
   },
-  lookAt: (key) => [GET(key)],
+  finalReadsFor: (key) => [GET(key)],
   generator(options, random) {
     const readShare = settingOf(options, READ_SHARE);
     const appendedShare = settingOf(options, APPENDED_SHARE);
-    return onKeys({
+    return keyedGenerator({
       keys: settingOf(options, KEYS),
       options,
       random,
@@ -83,15 +83,15 @@ export const kv: Workload = {
 
 function operations(
   key: string,
-  parts: {
+  keyOptions: {
     readonly readShare: number;
     readonly isAppended: boolean;
     readonly options: WorkloadOptions;
     readonly random: Random;
   },
-): Source {
-  const { readShare, isAppended, options, random } = parts;
-  const numbers = new HandedOut(options, random);
+): OperationSource {
+  const { readShare, isAppended, options, random } = keyOptions;
+  const numbers = new ValueGenerator(options, random);
   /** Returns a unique string: a letter for the writing function, a number and a trailing space. */
   const text = (letter: string): string => `${letter}${numbers.draw()} `;
   // Appends make values unpredictable, so a CAS expects one that was seen recently.

@@ -1,9 +1,15 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
-import type { Asked, Draw, Source, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import type {
+  DrawRequest,
+  Draw,
+  OperationSource,
+  Workload,
+  WorkloadSetting,
+} from '../src/contracts/workload.ts';
 import { DONE, invoke } from './generator/draws.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys } from './keys.ts';
+import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 const EXPIRING_SHARE: WorkloadSetting = {
@@ -50,12 +56,12 @@ export const lock: Workload = {
   functions: ['acquire', 'renew', 'release'],
   mutations: ['acquire', 'renew', 'release'],
   settings: [EXPIRING_SHARE, LEASE_MS, KEYS],
-  lookAt: (key) => [{ f: 'acquire', key, value: null }],
+  finalReadsFor: (key) => [{ f: 'acquire', key, value: null }],
   generator(options, random) {
     const share = settingOf(options, EXPIRING_SHARE);
     const leaseMs = settingOf(options, LEASE_MS);
     const leases = new Map<string, number | null>();
-    return onKeys({
+    return keyedGenerator({
       keys: settingOf(options, KEYS),
       options,
       random,
@@ -72,7 +78,7 @@ export const lock: Workload = {
 };
 
 /** Makes the operations on one lock. */
-class LockSource implements Source {
+class LockSource implements OperationSource {
   readonly #key: string;
   readonly #lease: Json;
   readonly #random: Random;
@@ -91,7 +97,7 @@ class LockSource implements Source {
     this.#random = random;
   }
 
-  next({ client, process }: Asked): Draw {
+  next({ client, process }: DrawRequest): Draw {
     if (this.#isLost()) return DONE;
     this.#clientByProcess.set(process, client);
     const token = this.#held.get(client);

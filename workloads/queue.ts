@@ -1,9 +1,9 @@
 import type { Invocation } from '../src/contracts/client.ts';
-import type { Source, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { each } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys } from './keys.ts';
+import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The number of queues that are drained at the end, through every node. */
@@ -37,27 +37,27 @@ export const queue: Workload = {
     if (f === 'enqueue') return [{ type: 'wrote', value }];
     return ok.value === null ? [] : [{ type: 'read', value: ok.value }];
   },
-  lookAt: (key) => [DEQUEUE(key)],
+  finalReadsFor: (key) => [DEQUEUE(key)],
   generator(options, random) {
     const keys = settingOf(options, KEYS);
     const enqueueShare = settingOf(options, ENQUEUE_SHARE);
-    const inside = new Map<string, { most: number }>();
-    return onKeys({
+    const lengths = new Map<string, { most: number }>();
+    return keyedGenerator({
       keys,
       options,
       random,
       source: (key) => {
-        const its = { most: 0 };
-        inside.set(key, its);
-        return operations(key, { enqueueShare, its, random });
+        const queueLength = { most: 0 };
+        lengths.set(key, queueLength);
+        return operations(key, { enqueueShare, queueLength, random });
       },
       // Dequeue once more than the possible length, so that the last dequeue finds the queue empty.
       lookAt: (key) => {
-        const most = Math.min(inside.get(key)?.most ?? 0, FINAL_DEQUEUES_MAX);
+        const most = Math.min(lengths.get(key)?.most ?? 0, FINAL_DEQUEUES_MAX);
         return Array.from({ length: most + 1 }, () => DEQUEUE(key));
       },
       finalKeys: FINAL_QUEUES,
-      finished: (key) => inside.delete(key),
+      finished: (key) => lengths.delete(key),
     });
   },
 };
@@ -68,16 +68,16 @@ export const queue: Workload = {
  */
 function operations(
   key: string,
-  parts: {
+  queueOptions: {
     readonly enqueueShare: number;
-    readonly its: { most: number };
+    readonly queueLength: { most: number };
     readonly random: Random;
   },
-): Source {
-  const { enqueueShare, its, random } = parts;
+): OperationSource {
+  const { enqueueShare, queueLength, random } = queueOptions;
   let next = 0;
   const enqueue = (): Invocation => {
-    its.most++;
+    queueLength.most++;
     return { f: 'enqueue', key, value: next++ };
   };
   return {
@@ -93,7 +93,7 @@ function operations(
       const isTaken =
         invocation.f === 'dequeue' && completion.type === 'ok' && completion.value !== null;
       const isRefused = invocation.f === 'enqueue' && completion.type === 'fail';
-      if (isTaken || isRefused) its.most--;
+      if (isTaken || isRefused) queueLength.most--;
     },
   };
 }

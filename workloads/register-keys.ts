@@ -2,25 +2,25 @@ import type { Invocation } from '../src/contracts/client.ts';
 import type {
   Effect,
   Generator,
-  Source,
+  OperationSource,
   Workload,
   WorkloadOptions,
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { onKeys } from './keys.ts';
+import { keyedGenerator } from './keys.ts';
 
 /** The number of written values per key that are remembered for CAS. */
 const VALUES_REMEMBERED = 8;
 
 export const READ = (key: string): Invocation => ({ f: 'read', key, value: null });
 
-export function readOf(key: string): readonly Invocation[] {
+export function finalRead(key: string): readonly Invocation[] {
   return [READ(key)];
 }
 
 /** Draws the values that are written to one key. */
-export class HandedOut {
+export class ValueGenerator {
   readonly #values: number | undefined;
   readonly #random: Random;
   /** The most recently drawn values, newest last. They may not have been applied yet. */
@@ -51,9 +51,9 @@ export class HandedOut {
  */
 export function registers(
   { keys, options, random }: { keys: number; options: WorkloadOptions; random: Random },
-  source: (key: string) => Source,
+  source: (key: string) => OperationSource,
 ): Generator {
-  return onKeys({ keys, options, random, source, lookAt: readOf });
+  return keyedGenerator({ keys, options, random, source, lookAt: finalRead });
 }
 
 /** Returns the value that a write or an applied CAS wrote, or that a read returned. */

@@ -172,10 +172,10 @@ test('a finished register is reported once and never used again, and few stay un
 });
 
 test('register effects report the value that a write, an applied CAS or a read involved', () => {
-  const effect = (f: string, asked: Json, answered: Json, applied?: boolean) =>
+  const effect = (f: string, requested: Json, returned: Json, applied?: boolean) =>
     register.effects?.(
-      { f, value: asked },
-      { type: 'ok', value: answered, ...(applied === undefined ? {} : { applied }) },
+      { f, value: requested },
+      { type: 'ok', value: returned, ...(applied === undefined ? {} : { applied }) },
     );
   expect(effect('write', 3, 3)).toEqual([{ type: 'wrote', value: 3 }]);
   expect(effect('read', null, 3)).toEqual([{ type: 'read', value: 3 }]);

@@ -5,7 +5,7 @@ import { mix } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, READ_SHARE } from './keys.ts';
-import { HandedOut, READ, readOf, registerEffects, registers } from './register-keys.ts';
+import { ValueGenerator, READ, finalRead, registerEffects, registers } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The fraction of mutations that are writes. The rest are CAS operations. */
@@ -23,14 +23,14 @@ export const register: Workload = {
   mutations: ['write', 'cas'],
   settings: [READ_SHARE, KEYS],
   effects: registerEffects,
-  lookAt: readOf,
+  finalReadsFor: finalRead,
   generator: registerOperations,
 };
 
 export function registerOperations(options: WorkloadOptions, random: Random): Generator {
   const readShare = settingOf(options, READ_SHARE);
   return registers({ keys: settingOf(options, KEYS), options, random }, (key) => {
-    const values = new HandedOut(options, random);
+    const values = new ValueGenerator(options, random);
     const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
     return mix(
       [
@@ -47,7 +47,7 @@ export function registerOperations(options: WorkloadOptions, random: Random): Ge
   });
 }
 
-function cas(key: string, values: HandedOut, random: Random): Invocation {
+function cas(key: string, values: ValueGenerator, random: Random): Invocation {
   const latest = defined(values.recent.at(-1), 'a value has been drawn');
   const from = random.float() < LATEST_SHARE ? latest : random.pick(values.recent);
   return { f: 'cas', key, value: [from, values.draw()] };

@@ -2,7 +2,7 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { each } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import { KEYS, READ_SHARE } from './keys.ts';
-import { HandedOut, READ, readOf, registerEffects, registers } from './register-keys.ts';
+import { ValueGenerator, READ, finalRead, registerEffects, registers } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** Independent registers with reads and writes only, for stores without compare-and-set. */
@@ -15,11 +15,11 @@ export const rwRegister: Workload = {
   mutations: ['write'],
   settings: [READ_SHARE, KEYS],
   effects: registerEffects,
-  lookAt: readOf,
+  finalReadsFor: finalRead,
   generator(options, random) {
     const readShare = settingOf(options, READ_SHARE);
     return registers({ keys: settingOf(options, KEYS), options, random }, (key) => {
-      const values = new HandedOut(options, random);
+      const values = new ValueGenerator(options, random);
       return mix(
         [
           { weight: readShare, source: each(() => READ(key)) },

@@ -1,6 +1,6 @@
 import type { Workload } from '../src/contracts/workload.ts';
-import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
-import { readOf } from './register-keys.ts';
+import { growingCollections, GROWING_SETTINGS, growingEffects } from './elements.ts';
+import { finalRead } from './register-keys.ts';
 
 export const set: Workload = {
   name: 'set',
@@ -11,6 +11,6 @@ export const set: Workload = {
   mutations: ['add'],
   settings: GROWING_SETTINGS,
   effects: growingEffects,
-  lookAt: readOf,
-  generator: (options, random) => growing({ put: 'add', look: 'read' }, options, random),
+  finalReadsFor: finalRead,
+  generator: (options, random) => growingCollections({ put: 'add', read: 'read' }, options, random),
 };

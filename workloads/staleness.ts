@@ -1,10 +1,10 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
-import type { Asked, Draw, Generator, Workload } from '../src/contracts/workload.ts';
+import type { DrawRequest, Draw, Generator, Workload } from '../src/contracts/workload.ts';
 import { invoke } from './generator/draws.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { READ, readOf, registerEffects } from './register-keys.ts';
+import { READ, finalRead, registerEffects } from './register-keys.ts';
 
 /** A value that the counter never has, so a CAS that expects it must fail. */
 const NEVER = -1;
@@ -33,11 +33,11 @@ export const staleness: Workload = {
   hasLastingKeys: true,
   countsUp: true,
   effects: registerEffects,
-  lookAt: readOf,
-  generator: ({ concurrency }, random) => new Counting(concurrency, random),
+  finalReadsFor: finalRead,
+  generator: ({ concurrency }, random) => new StalenessGenerator(concurrency, random),
 };
 
-class Counting implements Generator {
+class StalenessGenerator implements Generator {
   readonly #concurrency: number;
   readonly #random: Random;
   /** When each client next tries a CAS that must fail. */
@@ -57,7 +57,7 @@ class Counting implements Generator {
     return `k${this.#counters - 1}`;
   }
 
-  next({ client, nowNs }: Asked): Draw {
+  next({ client, nowNs }: DrawRequest): Draw {
     const isAlone = this.#concurrency === 1 && this.#random.float() < 0.5;
     if (client === this.#writer && !isAlone) return invoke(this.#step(this.#value));
     const dueNs = this.#dueNs.get(client) ?? nowNs + this.#random.integer(1, NEVER_EVERY_NS);

@@ -12,17 +12,17 @@ export const GROUP_OPS: WorkloadSetting = {
 };
 
 /** One micro-operation of a transaction, such as `["write","a",5]`. */
-export type Part = readonly [kind: string, letter: string, value: Json];
+export type MicroOp = readonly [kind: string, letter: string, value: Json];
 
-export const READ = (letter: string): Part => ['read', letter, null];
+export const READ = (letter: string): MicroOp => ['read', letter, null];
 
 /** @param key - the name of the key group, whose keys the micro-operations name by letter */
-export function transaction(key: string, parts: readonly Part[]): Invocation {
+export function transaction(key: string, parts: readonly MicroOp[]): Invocation {
   return { f: 'txn', key, value: parts };
 }
 
-export function partsOf(value: Json): readonly Part[] {
-  return Array.isArray(value) ? (value as readonly Part[]) : [];
+export function microOpsOf(value: Json): readonly MicroOp[] {
+  return Array.isArray(value) ? (value as readonly MicroOp[]) : [];
 }
 
 /** Returns the letters that name the keys of a group. */

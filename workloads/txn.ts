@@ -2,7 +2,7 @@ import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
 import type {
   Effect,
-  Source,
+  OperationSource,
   Workload,
   WorkloadOptions,
   WorkloadSetting,
@@ -10,10 +10,17 @@ import type {
 import { each, limit } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, onKeys, READ_SHARE } from './keys.ts';
-import { HandedOut } from './register-keys.ts';
+import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { ValueGenerator } from './register-keys.ts';
 import { settingOf } from './settings.ts';
-import { GROUP_OPS, lettersOf, type Part, partsOf, READ, transaction } from './transactions.ts';
+import {
+  GROUP_OPS,
+  lettersOf,
+  type MicroOp,
+  microOpsOf,
+  READ,
+  transaction,
+} from './transactions.ts';
 
 const GROUP_KEYS: WorkloadSetting = {
   name: 'groupKeys',
@@ -44,22 +51,22 @@ export const txn: Workload = {
   settings: [READ_SHARE, KEYS, GROUP_KEYS, GROUP_OPS],
   effects({ value }, ok) {
     if (ok.applied === false) return [];
-    return partsOf(ok.value ?? value).flatMap(([word, , its]): readonly Effect[] => {
-      if (its === null || word === 'if') return [];
-      return [{ type: word === 'read' ? 'read' : 'wrote', value: its }];
+    return microOpsOf(ok.value ?? value).flatMap(([kind, , written]): readonly Effect[] => {
+      if (written === null || kind === 'if') return [];
+      return [{ type: kind === 'read' ? 'read' : 'wrote', value: written }];
     });
   },
-  lookAt: (key) => [transaction(key, lettersOf(GROUP_KEYS.fallback).map(READ))],
+  finalReadsFor: (key) => [transaction(key, lettersOf(GROUP_KEYS.fallback).map(READ))],
   generator(options, random) {
     const letters = lettersOf(settingOf(options, GROUP_KEYS));
     const readAll = (key: string): Invocation => transaction(key, letters.map(READ));
-    return onKeys({
+    return keyedGenerator({
       keys: settingOf(options, KEYS),
       options,
       random,
       source: (key) => {
         const readShare = settingOf(options, READ_SHARE);
-        const group = new Group(letters, options, random);
+        const group = new KeyGroup(letters, options, random);
         const changes = each(() => transaction(key, group.draw()));
         const all = mix(
           [
@@ -68,54 +75,54 @@ export const txn: Workload = {
           ],
           random,
         );
-        return listening(key, limit(settingOf(options, GROUP_OPS), all), group);
+        return trackCompletions(key, limit(settingOf(options, GROUP_OPS), all), group);
       },
       lookAt: (key) => [readAll(key)],
     });
   },
 };
 
-function listening(key: string, source: Source, group: Group): Source {
+function trackCompletions(key: string, source: OperationSource, group: KeyGroup): OperationSource {
   return {
     ...source,
     completed(_, invocation, completion) {
       if (invocation.key !== key || completion.type !== 'ok') return;
-      if (completion.applied !== false) group.saw(partsOf(completion.value));
+      if (completion.applied !== false) group.observe(microOpsOf(completion.value));
     },
   };
 }
 
 /** Draws the transactions on one key group, based on its last known values. */
-class Group {
+class KeyGroup {
   readonly #letters: readonly string[];
   readonly #random: Random;
-  readonly #values: HandedOut;
+  readonly #values: ValueGenerator;
   /** The latest known value of each key. */
   readonly #latest = new Map<string, Json>();
 
   constructor(letters: readonly string[], options: WorkloadOptions, random: Random) {
     this.#letters = letters;
     this.#random = random;
-    this.#values = new HandedOut(options, random);
+    this.#values = new ValueGenerator(options, random);
   }
 
-  saw(parts: readonly Part[]): void {
-    for (const [word, letter, value] of parts) {
-      if (word !== 'if') this.#latest.set(letter, value);
+  observe(parts: readonly MicroOp[]): void {
+    for (const [kind, letter, value] of parts) {
+      if (kind !== 'if') this.#latest.set(letter, value);
     }
   }
 
   /** Draws a transaction that changes two or three keys, and reads one. */
-  draw(): readonly Part[] {
+  draw(): readonly MicroOp[] {
     const random = this.#random;
     const letters = random.shuffle(this.#letters);
     const isConditional = random.float() < CONDITIONAL_SHARE;
     const changed = letters.slice(0, random.integer(2, Math.min(3, letters.length)));
     const compared = isConditional ? letters.slice(0, random.integer(1, 2)) : [];
     return [
-      ...compared.map((letter): Part => ['if', letter, this.#latest.get(letter) ?? null]),
+      ...compared.map((letter): MicroOp => ['if', letter, this.#latest.get(letter) ?? null]),
       READ(random.pick(letters)),
-      ...changed.map((letter): Part => {
+      ...changed.map((letter): MicroOp => {
         if (random.float() < DELETE_SHARE) return ['delete', letter, null];
         return ['write', letter, this.#values.draw()];
       }),

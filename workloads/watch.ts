@@ -1,5 +1,5 @@
 import type { Workload } from '../src/contracts/workload.ts';
-import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
+import { growingCollections, GROWING_SETTINGS, growingEffects } from './elements.ts';
 
 /**
  * Lists that clients follow only through events. A `watch` returns all events from the start of the
@@ -15,6 +15,7 @@ export const watch: Workload = {
   mutations: ['append'],
   settings: GROWING_SETTINGS,
   effects: growingEffects,
-  lookAt: (key) => [{ f: 'watch', key, value: null }],
-  generator: (options, random) => growing({ put: 'append', look: 'watch' }, options, random),
+  finalReadsFor: (key) => [{ f: 'watch', key, value: null }],
+  generator: (options, random) =>
+    growingCollections({ put: 'append', read: 'watch' }, options, random),
 };

@@ -37,9 +37,9 @@ function draw(
   const objects = new Objects({ now: () => 0, isDue: () => false });
   const drawn = Array.from({ length: count }, (_, nowNs): Drawn => {
     const client = nowNs % CLIENTS;
-    const told = generator.next({ process: client, client, nowNs });
-    if (told.type !== 'invoke') throw new Error(`expected an operation, got ${told.type}`);
-    const { invocation } = told;
+    const next = generator.next({ process: client, client, nowNs });
+    if (next.type !== 'invoke') throw new Error(`expected an operation, got ${next.type}`);
+    const { invocation } = next;
     const done = objects.perform(workload.model, invocation);
     const isLost = losses.float() < lossRate;
     const completion: Completion = isLost ? { type: 'info', error: '' } : { type: 'ok', ...done };
@@ -98,7 +98,7 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
       expect(workload.functions).toContain(f);
       expect(used.has(key) || key !== undefined).toBe(true);
     }
-    expect(workload.lookAt('k1').map(({ key }) => key)).toContain('k1');
+    expect(workload.finalReadsFor('k1').map(({ key }) => key)).toContain('k1');
     const finished = new Set(generator.takeFinishedKeys());
     expect(last.filter(({ key }) => finished.has(key ?? ''))).toEqual([]);
   });
@@ -108,8 +108,8 @@ test('the final dequeues drain every possible element of a queue, plus one more'
   fc.assert(
     fc.property(fc.string(), fc.constantFrom(0, 0.1), (seed, lossRate) => {
       const { drawn, generator } = draw(queue, { seed, count: 200, keyOps: 1_000, lossRate });
-      const asked = Map.groupBy(generator.finalReads(), ({ key }) => key ?? '');
-      for (const [key, dequeues] of asked) {
+      const finalDequeues = Map.groupBy(generator.finalReads(), ({ key }) => key ?? '');
+      for (const [key, dequeues] of finalDequeues) {
         const its = drawn.filter(({ invocation }) => invocation.key === key);
         const most = its.reduce((count, { invocation: { f }, completion }) => {
           if (f === 'enqueue') return count + 1;
@@ -117,7 +117,7 @@ test('the final dequeues drain every possible element of a queue, plus one more'
         }, 0);
         expect(dequeues).toHaveLength(Math.min(most, 40) + 1);
       }
-      expect(asked.size).toBe(8);
+      expect(finalDequeues.size).toBe(8);
     }),
     { numRuns: 20 },
   );
@@ -183,10 +183,10 @@ describe('the lock workload', () => {
 test('mutating transactions change at least two keys, and half of them compare values first', () => {
   const { drawn } = draw(txn, { seed: 'txn', count: 4_000, settings: { groupKeys: 4 } });
   const parts = drawn.map(({ invocation }) => invocation.value as readonly (readonly Json[])[]);
-  const words = parts.map((each) => each.map(([word]) => word));
-  const changing = words.filter((each) => each.includes('write') || each.includes('delete'));
+  const opKinds = parts.map((each) => each.map(([kind]) => kind));
+  const changing = opKinds.filter((each) => each.includes('write') || each.includes('delete'));
   for (const each of changing) {
-    const changes = each.filter((word) => word === 'write' || word === 'delete');
+    const changes = each.filter((kind) => kind === 'write' || kind === 'delete');
     expect(changes.length).toBeGreaterThanOrEqual(2);
     expect(each).toContain('read');
   }
@@ -197,6 +197,6 @@ test('mutating transactions change at least two keys, and half of them compare v
     ({ completion }) => completion.type === 'ok' && completion.applied === false,
   );
   expect(refused).toEqual([]);
-  const all = parts.filter((each) => each.every(([word]) => word === 'read'));
+  const all = parts.filter((each) => each.every(([kind]) => kind === 'read'));
   expect(all.every((each) => each.length === 4)).toBe(true);
 });

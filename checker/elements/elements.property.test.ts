@@ -5,22 +5,22 @@ import { checkKey } from '../check.ts';
 import { pair, type Json } from '../history/history.ts';
 import { columnsOf } from '../history/table.ts';
 import { largerOptions, modelNamed } from '../testing/agreement.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
 import { queueElements, type QueueElements } from './queue-elements.ts';
 import { setElements, type SetElements } from './set-elements.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
-const RUNS = runs(2_000);
+const RUNS = scaleRuns(2_000);
 
 /** Makes every inserted element unique. */
-function withOwnValues(options: SimulateOptions): SimulateOptions {
+function withUniqueValues(options: SimulateOptions): SimulateOptions {
   const others = Object.entries(options).filter(([name]) => name !== 'values');
   return Object.fromEntries(others) as unknown as SimulateOptions;
 }
 
 /** Whether the counts include an anomaly that a correct object never shows. */
-function isWrong(elements: QueueElements | SetElements): boolean {
+function hasAnomaly(elements: QueueElements | SetElements): boolean {
   const { lost, unexpected } = elements;
   const more = elements.type === 'queue' ? elements.duplicated : elements.stale;
   return lost.count + unexpected.count + more.count > 0;
@@ -30,14 +30,14 @@ test.each(['queue', 'unordered-queue', 'set'])(
   '%s: a history with lost, stale, unexpected or duplicated elements is not linearizable',
   (name) => {
     const met = { wrong: 0, right: 0 };
-    const options = largerOptions(name).map(withOwnValues);
+    const options = largerOptions(name).map(withUniqueValues);
     fc.assert(
       fc.property(options, (its) => {
         const operations = simulate(its);
-        const grouped = groupByKey(columnsOf(operations));
-        const elements = name === 'set' ? setElements(grouped) : queueElements(grouped);
-        met[isWrong(elements) ? 'wrong' : 'right']++;
-        if (!isWrong(elements)) return;
+        const buildHistory = groupByKey(columnsOf(operations));
+        const elements = name === 'set' ? setElements(buildHistory) : queueElements(buildHistory);
+        met[hasAnomaly(elements) ? 'wrong' : 'right']++;
+        if (!hasAnomaly(elements)) return;
         expect(its.changes).toBeGreaterThan(0);
         expect(checkKey(operations, modelNamed(name), BUDGET).valid).toBe(false);
       }),
@@ -48,9 +48,9 @@ test.each(['queue', 'unordered-queue', 'set'])(
 );
 
 /** Builds a sequential history from `[key, f, input, output]`. An undefined output is a crash. */
-function grouped(...told: readonly (readonly [string, string, Json, Json | undefined])[]) {
+function buildHistory(...rows: readonly (readonly [string, string, Json, Json | undefined])[]) {
   const paired = pair(
-    told.flatMap(([key, f, input, output], i) => {
+    rows.flatMap(([key, f, input, output], i) => {
       const common = { key, f, process: i };
       const [index, time] = [2 * i, 2e6 * i];
       const end = { ...common, index: index + 1, time: time + 1e6 };
@@ -73,7 +73,7 @@ const some = (count: number, ...first: readonly (readonly [string, Json])[]) => 
 
 test('lost, duplicated, recovered and unexpected queue elements are counted per queue', () => {
   const elements = queueElements(
-    grouped(
+    buildHistory(
       ['a', 'enqueue', 1, 1],
       ['a', 'enqueue', 2, 2],
       ['a', 'enqueue', 3, undefined],
@@ -103,7 +103,7 @@ test('an element that a crashed dequeue may have removed does not count as lost'
     ['a', 'dequeue', null, undefined],
     ['a', 'dequeue', null, null],
   ] as const;
-  expect(queueElements(grouped(...history))).toMatchObject({
+  expect(queueElements(buildHistory(...history))).toMatchObject({
     lost: some(0),
     left: some(1, ['a', 1]),
   });
@@ -111,7 +111,7 @@ test('an element that a crashed dequeue may have removed does not count as lost'
 
 test('set elements are classified as stable, stale, lost or never read, with latencies', () => {
   const elements = setElements(
-    grouped(
+    buildHistory(
       ['a', 'add', 1, 1],
       ['a', 'add', 2, 2],
       ['a', 'add', 3, undefined],

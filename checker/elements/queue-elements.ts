@@ -2,7 +2,7 @@ import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { Numbering } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
-import { ElementCount, type SomeElements } from './some.ts';
+import { ElementCount, type SomeElements } from './element-count.ts';
 
 /** The fate of queue elements, counted per queue and summed over all keys. */
 export interface QueueElements {

@@ -2,7 +2,7 @@ import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { NONE, Numbering } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
-import { ElementCount, type SomeElements } from './some.ts';
+import { ElementCount, type SomeElements } from './element-count.ts';
 
 /** Latency quantiles, in nanoseconds. */
 export interface Latencies {
@@ -67,8 +67,8 @@ export function setElements({ columns, starts }: GroupedColumns): SetElements {
     lost: counts.lost.found,
     neverRead: counts.neverRead.found,
     unexpected: counts.unexpected.found,
-    stableLatency: hasTimes ? latenciesOf(stableNs) : null,
-    lostLatency: hasTimes ? latenciesOf(lostNs) : null,
+    stableLatency: hasTimes ? computeQuantiles(stableNs) : null,
+    lostLatency: hasTimes ? computeQuantiles(lostNs) : null,
   };
 }
 
@@ -85,7 +85,7 @@ interface Counts {
 }
 
 /** The observations of one element. Operations are given as row numbers, or NONE. */
-interface Life {
+interface ElementTrace {
   readonly id: number;
   isAdded: boolean;
   isAcknowledged: boolean;
@@ -98,8 +98,8 @@ interface Life {
 
 function countSet(set: Columns, counts: Counts): void {
   const { invoke, return: returns, invokeTime, returnTime } = set;
-  const lives = livesOf(set);
-  for (const { id, isAdded, isAcknowledged, known, lastSeen, lastMissed } of lives) {
+  const traces = traceElements(set);
+  for (const { id, isAdded, isAcknowledged, known, lastSeen, lastMissed } of traces) {
     if (isAdded) counts.attempted++;
     else counts.unexpected.add(set, id);
     if (isAcknowledged) counts.acknowledged++;
@@ -125,7 +125,7 @@ function countSet(set: Columns, counts: Counts): void {
   }
 }
 
-function livesOf(set: Columns): readonly Life[] {
+function traceElements(set: Columns): readonly ElementTrace[] {
   const { size, f, input, output, values, return: returns } = set;
   const add = set.functions.indexOf('add');
   const reads: number[] = [];
@@ -137,27 +137,27 @@ function livesOf(set: Columns): readonly Life[] {
   }
   const elementsOf = (id: number): Int32Array => values.elements(id) ?? new Int32Array(0);
   const numbers = new Numbering([input, ...Array.from(results, elementsOf)], NULL);
-  const lives: Life[] = [];
-  const lifeOf = (id: number): Life => {
-    const known = lives[numbers.add(id)];
+  const traces: ElementTrace[] = [];
+  const getTrace = (id: number): ElementTrace => {
+    const known = traces[numbers.add(id)];
     if (known !== undefined) return known;
     const unknown = { known: NONE, lastSeen: NONE, lastMissed: NONE };
-    const life = { id, isAdded: false, isAcknowledged: false, ...unknown };
-    lives.push(life);
-    return life;
+    const trace = { id, isAdded: false, isAcknowledged: false, ...unknown };
+    traces.push(trace);
+    return trace;
   };
-  const learn = (life: Life, row: number): void => {
+  const learn = (trace: ElementTrace, row: number): void => {
     const isEarlier =
-      life.known === NONE || (returns[row] as number) < (returns[life.known] as number);
-    if (isEarlier) life.known = row;
+      trace.known === NONE || (returns[row] as number) < (returns[trace.known] as number);
+    if (isEarlier) trace.known = row;
   };
   for (let row = 0; row < size; row++) {
     if (f[row] !== add) continue;
-    const life = lifeOf(input[row] as number);
-    life.isAdded = true;
+    const trace = getTrace(input[row] as number);
+    trace.isAdded = true;
     if (returns[row] === NEVER) continue;
-    life.isAcknowledged = true;
-    learn(life, row);
+    trace.isAcknowledged = true;
+    learn(trace, row);
   }
   // Consecutive reads with the same result are handled together, which is common with few adds.
   for (let first = 0, next: number; first < reads.length; first = next) {
@@ -172,18 +172,18 @@ function livesOf(set: Columns): readonly Life[] {
     const last = reads[next - 1] as number;
     for (const id of elementsOf(result)) {
       if (id === NULL) continue;
-      const life = lifeOf(id);
-      if (life.lastSeen !== before) life.lastMissed = before;
-      life.lastSeen = last;
-      learn(life, soonest);
+      const trace = getTrace(id);
+      if (trace.lastSeen !== before) trace.lastMissed = before;
+      trace.lastSeen = last;
+      learn(trace, soonest);
     }
   }
   const last = reads.at(-1) ?? NONE;
-  for (const life of lives) if (life.lastSeen !== last) life.lastMissed = last;
-  return lives;
+  for (const trace of traces) if (trace.lastSeen !== last) trace.lastMissed = last;
+  return traces;
 }
 
-function latenciesOf(all: number[]): Latencies | null {
+function computeQuantiles(all: number[]): Latencies | null {
   if (all.length === 0) return null;
   const sorted = Float64Array.from(all).sort();
   const at = (share: number): number =>

@@ -1,3 +1,3 @@
-import { engineAgreement } from '../testing/agreement-tests.ts';
+import { defineEngineAgreementTests } from '../testing/agreement-tests.ts';
 
-engineAgreement(['set', 'append-list', 'counter', 'grow-counter', 'unique-ids']);
+defineEngineAgreementTests(['set', 'append-list', 'counter', 'grow-counter', 'unique-ids']);

@@ -1,3 +1,3 @@
-import { engineAgreement } from '../testing/agreement-tests.ts';
+import { defineEngineAgreementTests } from '../testing/agreement-tests.ts';
 
-engineAgreement(['mutex', 'reentrant-mutex', 'fenced-lock', 'lease-lock']);
+defineEngineAgreementTests(['mutex', 'reentrant-mutex', 'fenced-lock', 'lease-lock']);

@@ -5,11 +5,16 @@ import { casRegister } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
 import { decideTable, ENGINES } from './auto.ts';
-import type { Decided } from './decision.ts';
+import type { EngineDecision } from './decision.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
-function decided(budget: Budget, table: Table, model = casRegister, engine?: EngineName): Decided {
+function decideToEnd(
+  budget: Budget,
+  table: Table,
+  model = casRegister,
+  engine?: EngineName,
+): EngineDecision {
   const work = decideTable(table, model, budget, engine);
   for (;;) {
     const step = work.next();
@@ -17,7 +22,7 @@ function decided(budget: Budget, table: Table, model = casRegister, engine?: Eng
   }
 }
 
-const COMMON = {
+const OPERATION_DEFAULTS = {
   key: undefined,
   node: undefined,
   servedBy: undefined,
@@ -28,12 +33,19 @@ const COMMON = {
 } as const;
 
 /** A history in which a client reads a value that was never written. */
-const WRONG = Table.of(
+const INVALID_HISTORY = Table.of(
   [
     { f: 'write', input: 1, output: 1 },
     { f: 'read', input: null, output: 2 },
   ].map((each, i): Operation => {
-    return { ...COMMON, ...each, id: 2 * i, process: 0, invoke: 2 * i, return: 2 * i + 1 };
+    return {
+      ...OPERATION_DEFAULTS,
+      ...each,
+      id: 2 * i,
+      process: 0,
+      invoke: 2 * i,
+      return: 2 * i + 1,
+    };
   }),
 );
 
@@ -43,13 +55,13 @@ const WIDTH = 14;
  * Many concurrent enqueues, then a dequeue of a value that was never enqueued. Each order of the
  * enqueues gives a different state, so the search is slow.
  */
-const HARD = Table.of([
+const EXPENSIVE_HISTORY = Table.of([
   ...Array.from({ length: WIDTH }, (_, i): Operation => {
     const at = { id: i, process: i, invoke: i, return: WIDTH + i };
-    return { ...COMMON, ...at, f: 'enqueue', input: i % 2, output: i % 2 };
+    return { ...OPERATION_DEFAULTS, ...at, f: 'enqueue', input: i % 2, output: i % 2 };
   }),
   {
-    ...COMMON,
+    ...OPERATION_DEFAULTS,
     id: 2 * WIDTH,
     process: 0,
     invoke: 2 * WIDTH,
@@ -61,7 +73,7 @@ const HARD = Table.of([
 ]);
 
 test.each(['wgl', 'frontier'] as const)('--engine %s uses only the general search', (engine) => {
-  expect(decided(UNLIMITED, WRONG, casRegister, engine)).toMatchObject({
+  expect(decideToEnd(UNLIMITED, INVALID_HISTORY, casRegister, engine)).toMatchObject({
     type: 'not-linearizable',
     engine: 'wgl',
   });
@@ -70,16 +82,16 @@ test.each(['wgl', 'frontier'] as const)('--engine %s uses only the general searc
 test.each(['queue', 'stack', 'lock'] as const)(
   'the %s engine returns "unknown" when it is forced on a register history',
   (engine) => {
-    const found = decided(UNLIMITED, WRONG, casRegister, engine);
+    const found = decideToEnd(UNLIMITED, INVALID_HISTORY, casRegister, engine);
     expect(found).toEqual({ type: 'unknown', reason: 'engine', provenRank: 0, engine });
   },
 );
 
 test('the general search reports whether it ran out of time or of memory', () => {
-  const decide = (budget: Partial<Budget>): Decided =>
-    decided({ ...UNLIMITED, ...budget }, HARD, queue, 'wgl');
-  let looks = 0;
-  expect(decide({ now: () => ++looks, deadlineNs: 2 })).toMatchObject({ reason: 'time' });
+  const decide = (budget: Partial<Budget>): EngineDecision =>
+    decideToEnd({ ...UNLIMITED, ...budget }, EXPENSIVE_HISTORY, queue, 'wgl');
+  let clockReads = 0;
+  expect(decide({ now: () => ++clockReads, deadlineNs: 2 })).toMatchObject({ reason: 'time' });
   expect(decide({ memoryBytesMax: 100 })).toMatchObject({ reason: 'memory' });
 });
 

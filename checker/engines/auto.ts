@@ -1,42 +1,42 @@
-import { bag } from './queues/bag.ts';
-import { counter } from './counter.ts';
-import { ids } from './ids.ts';
-import { laws } from './laws.ts';
-import { list } from './list.ts';
-import { lock } from './lock.ts';
-import { queue } from './queues/queue.ts';
-import { revisions } from './revisions.ts';
-import { wgl } from './wgl/search.ts';
-import { set } from './set.ts';
-import { stack } from './queues/stack.ts';
-import { zones } from './zones.ts';
+import { bagEngine } from './queues/bag.ts';
+import { counterEngine } from './counter.ts';
+import { idsEngine } from './ids.ts';
+import { lawsEngine } from './laws.ts';
+import { listEngine } from './list.ts';
+import { lockEngine } from './lock.ts';
+import { queueEngine } from './queues/queue.ts';
+import { revisionsEngine } from './revisions.ts';
+import { wglEngine } from './wgl/search.ts';
+import { setEngine } from './set.ts';
+import { stackEngine } from './queues/stack.ts';
+import { zonesEngine } from './zones.ts';
 import type { Slice } from './run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
-import type { Decided, Engine } from './decision.ts';
+import type { EngineDecision, Engine } from './decision.ts';
 
-export type { Decided } from './decision.ts';
+export type { EngineDecision } from './decision.ts';
 
 /** The engines for special classes of histories, in the order in which they are tried. */
-export const SPECIALISED: readonly Engine[] = [
-  laws,
-  zones,
-  set,
-  queue,
-  bag,
-  stack,
-  lock,
-  list,
-  counter,
-  ids,
-  revisions,
+export const SPECIALISED_ENGINES: readonly Engine[] = [
+  lawsEngine,
+  zonesEngine,
+  setEngine,
+  queueEngine,
+  bagEngine,
+  stackEngine,
+  lockEngine,
+  listEngine,
+  counterEngine,
+  idsEngine,
+  revisionsEngine,
 ];
 
 export const ENGINES: ReadonlyMap<EngineName, Engine> = new Map<EngineName, Engine>([
-  ...[...SPECIALISED, wgl].map((engine) => [engine.name, engine] as const),
+  ...[...SPECIALISED_ENGINES, wglEngine].map((engine) => [engine.name, engine] as const),
   // `frontier` is the name of an earlier general search. It remains as an alias for `wgl`.
-  ['frontier', wgl],
+  ['frontier', wglEngine],
 ]);
 
 /**
@@ -51,15 +51,15 @@ export function* decideTable(
   model: Model,
   budget: Budget,
   forced?: EngineName,
-): Generator<Slice, Decided> {
+): Generator<Slice, EngineDecision> {
   const forcedEngine = forced === undefined ? undefined : ENGINES.get(forced);
-  const asked = forcedEngine === undefined ? [...SPECIALISED, wgl] : [forcedEngine];
-  for (const engine of asked) {
+  const engines = forcedEngine === undefined ? [...SPECIALISED_ENGINES, wglEngine] : [forcedEngine];
+  for (const engine of engines) {
     const decide = engine.prepare(table, model);
     if (decide === undefined) continue;
     const decision = yield* decide(budget);
     if (decision.type === 'unknown' && decision.reason === 'engine') continue;
     return { ...decision, engine: engine.name };
   }
-  return { type: 'unknown', reason: 'engine', provenRank: 0, engine: forced ?? wgl.name };
+  return { type: 'unknown', reason: 'engine', provenRank: 0, engine: forced ?? wglEngine.name };
 }

@@ -1,14 +1,14 @@
 import type { Json } from '../history/history.ts';
 import { listOf, sameJson } from '../history/json.ts';
-import { overdraftBank, toldBy, totalOf } from '../models/bank.ts';
+import { overdraftBank, parseBankRead, sumBalances } from '../models/bank.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
 /** The result of a bank read: the balance of each account, or only the total. */
-type Told = readonly Json[] | number;
+type BankReadResult = readonly Json[] | number;
 
 /** A bank invariant that a read of all accounts violates, regardless of earlier transfers. */
-export type BalanceFinding =
+export type BalanceViolation =
   | { readonly type: 'total'; readonly sum: number; readonly expected: number }
   | { readonly type: 'accounts'; readonly account: Json; readonly isNew: boolean }
   | { readonly type: 'overdrawn'; readonly account: Json; readonly balance: Json };
@@ -18,36 +18,36 @@ export type BalanceFinding =
  *
  * @param known - the result of an earlier read, if there was one
  */
-export function balanceFinding(
+export function findBalanceViolation(
   model: Model,
-  told: Told,
-  known: Told | undefined,
-): BalanceFinding | undefined {
-  const sum = sumOf(told);
-  if (typeof told !== 'number') {
-    const names = told.map(nameOf);
-    const others = typeof known === 'object' ? known.map(nameOf) : names;
+  result: BankReadResult,
+  known: BankReadResult | undefined,
+): BalanceViolation | undefined {
+  const sum = totalBalance(result);
+  if (typeof result !== 'number') {
+    const names = result.map(accountName);
+    const others = typeof known === 'object' ? known.map(accountName) : names;
     if (!sameJson(names, others)) {
       const gone = others.find((name) => !names.includes(name));
       const account = gone ?? names.find((name) => !others.includes(name)) ?? null;
       return { type: 'accounts', account, isNew: gone === undefined };
     }
   }
-  const expected = known === undefined ? sum : sumOf(known);
+  const expected = known === undefined ? sum : totalBalance(known);
   if (sum !== expected) return { type: 'total', sum, expected };
-  if (typeof told === 'number' || model.name === overdraftBank.name) return undefined;
-  const negative = told.find((each) => Number(listOf(each)[1]) < 0);
+  if (typeof result === 'number' || model.name === overdraftBank.name) return undefined;
+  const negative = result.find((each) => Number(listOf(each)[1]) < 0);
   if (negative === undefined) return undefined;
   const [account = null, balance = null] = listOf(negative);
   return { type: 'overdrawn', account, balance };
 }
 
-function sumOf(told: Told): number {
-  return typeof told === 'number' ? told : totalOf(told);
+function totalBalance(result: BankReadResult): number {
+  return typeof result === 'number' ? result : sumBalances(result);
 }
 
-function nameOf(cell: Json): Json {
-  return listOf(cell)[0] ?? null;
+function accountName(account: Json): Json {
+  return listOf(account)[0] ?? null;
 }
 
 /**
@@ -59,19 +59,22 @@ function nameOf(cell: Json): Json {
  *
  * @returns the rows of the one or two reads, or undefined if there is no violation
  */
-export function brokenBalances(table: Table, model: Model): readonly number[] | undefined {
+export function findInconsistentBankReads(
+  table: Table,
+  model: Model,
+): readonly number[] | undefined {
   const cursor = new Cursor(table.columns);
-  let known: { readonly told: Told; readonly row: number } | undefined;
+  let known: { readonly result: BankReadResult; readonly row: number } | undefined;
   for (const event of table.events) {
     const row = event >>> 1;
     if ((event & 1) === 0 || cursor.at(row).f !== 'read') continue;
-    const told = toldBy(cursor.output) ?? [];
-    const finding = balanceFinding(model, told, known?.told);
+    const result = parseBankRead(cursor.output) ?? [];
+    const finding = findBalanceViolation(model, result, known?.result);
     if (finding !== undefined) {
       return finding.type === 'overdrawn' || known === undefined ? [row] : [known.row, row];
     }
     // A read of individual balances is a stronger reference than a read of the total.
-    if (known === undefined || typeof known.told === 'number') known = { told, row };
+    if (known === undefined || typeof known.result === 'number') known = { result, row };
   }
   return undefined;
 }

@@ -10,7 +10,7 @@ const EVENTS_PER_SLICE = 1 << 16;
  * An object whose sequence of states is known in advance. Every legal order applies mutations of
  * the classes in `steps`, in that order. Only the choice of an operation within each class is free.
  */
-export interface Chain {
+export interface StateChain {
   /** The class of each mutation, or NONE for a read. Mutations of one class are interchangeable. */
   readonly classOf: Int32Array;
   readonly classes: number;
@@ -19,10 +19,10 @@ export interface Chain {
   /** The state after the first 0, 1, 2 … steps. No read expects a later state. */
   readonly stateAfter: Float64Array;
   /** The state that each read expects, or NaN if the read accepts every state. */
-  readonly wants: Float64Array;
+  readonly expectedState: Float64Array;
 }
 
-export type Walked =
+export type ChainWalkResult =
   | { readonly type: 'order'; readonly order: Int32Array }
   /** The operation that completes at `rank` cannot be linearized. `position` steps were taken. */
   | { readonly type: 'stuck'; readonly rank: number; readonly position: number }
@@ -52,8 +52,12 @@ export type Walked =
  *
  * The running time is linear if few operations are pending at once.
  */
-export function* walkChain(table: Table, chain: Chain, budget: Budget): Generator<Slice, Walked> {
-  const walk = new Walk(table, chain);
+export function* walkChain(
+  table: Table,
+  chain: StateChain,
+  budget: Budget,
+): Generator<Slice, ChainWalkResult> {
+  const walk = new ChainWalk(table, chain);
   const { events } = table;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -66,12 +70,12 @@ export function* walkChain(table: Table, chain: Chain, budget: Budget): Generato
   return { type: 'order', order: walk.order };
 }
 
-class Walk {
+class ChainWalk {
   readonly #returns: Int32Array;
-  readonly #chain: Chain;
-  readonly #isPlaced: Uint8Array;
+  readonly #chain: StateChain;
+  readonly #isLinearized: Uint8Array;
   readonly #order: Int32Array;
-  #placed = 0;
+  #linearizedCount = 0;
   #position = 0;
   #state: number;
   /**
@@ -85,10 +89,10 @@ class Walk {
   readonly #next: Int32Array;
   readonly #right: Int32Array;
 
-  constructor(table: Table, chain: Chain) {
+  constructor(table: Table, chain: StateChain) {
     this.#returns = table.return;
     this.#chain = chain;
-    this.#isPlaced = new Uint8Array(table.size);
+    this.#isLinearized = new Uint8Array(table.size);
     this.#order = new Int32Array(table.size);
     this.#next = new Int32Array(table.size).fill(NONE);
     this.#right = new Int32Array(table.size).fill(NONE);
@@ -98,7 +102,7 @@ class Walk {
   }
 
   get order(): Int32Array {
-    return this.#order.slice(0, this.#placed);
+    return this.#order.slice(0, this.#linearizedCount);
   }
 
   get position(): number {
@@ -106,21 +110,21 @@ class Walk {
   }
 
   invoke(row: number): void {
-    const { classOf, wants } = this.#chain;
-    const itsClass = classOf[row] as number;
+    const { classOf, expectedState } = this.#chain;
+    const mutationClass = classOf[row] as number;
     const isCrashed = this.#returns[row] === NEVER;
-    if (itsClass !== NONE && isCrashed) {
-      this.#next[row] = this.#crashed[itsClass] as number;
-      this.#crashed[itsClass] = row;
-    } else if (itsClass !== NONE) {
-      this.#completed[itsClass] = this.#merge(this.#completed[itsClass] as number, row);
+    if (mutationClass !== NONE && isCrashed) {
+      this.#next[row] = this.#crashed[mutationClass] as number;
+      this.#crashed[mutationClass] = row;
+    } else if (mutationClass !== NONE) {
+      this.#completed[mutationClass] = this.#merge(this.#completed[mutationClass] as number, row);
     } else if (!isCrashed) {
-      const wanted = wants[row] as number;
-      if (wanted === this.#state || Number.isNaN(wanted)) {
-        this.#place(row);
+      const expected = expectedState[row] as number;
+      if (expected === this.#state || Number.isNaN(expected)) {
+        this.#linearize(row);
       } else {
-        this.#next[row] = this.#reads.get(wanted) ?? NONE;
-        this.#reads.set(wanted, row);
+        this.#next[row] = this.#reads.get(expected) ?? NONE;
+        this.#reads.set(expected, row);
       }
     }
   }
@@ -128,43 +132,43 @@ class Walk {
   /** Linearizes a returning operation. Returns false if no legal order can contain it. */
   complete(row: number): boolean {
     const { classOf, steps } = this.#chain;
-    while (this.#isPlaced[row] === 0) {
+    while (this.#isLinearized[row] === 0) {
       if (this.#position < steps.length) {
         if (!this.#step(steps[this.#position] as number)) return false;
       } else {
         // Only mutations can follow the last step, because no read expects a later state.
-        const itsClass = classOf[row] as number;
-        if (itsClass === NONE) return false;
-        this.#take(itsClass);
+        const mutationClass = classOf[row] as number;
+        if (mutationClass === NONE) return false;
+        this.#take(mutationClass);
         this.#state = NaN;
       }
     }
     return true;
   }
 
-  #step(itsClass: number): boolean {
-    if (!this.#take(itsClass)) return false;
+  #step(mutationClass: number): boolean {
+    if (!this.#take(mutationClass)) return false;
     this.#position++;
     this.#state = this.#chain.stateAfter[this.#position] as number;
-    this.#serve();
+    this.#linearizeReads();
     return true;
   }
 
   /** Linearizes the class's pending mutation that returns first. Returns false if it has none. */
-  #take(itsClass: number): boolean {
-    const first = this.#completed[itsClass] as number;
+  #take(mutationClass: number): boolean {
+    const first = this.#completed[mutationClass] as number;
     if (first === NONE) {
-      const crashed = this.#crashed[itsClass] as number;
+      const crashed = this.#crashed[mutationClass] as number;
       if (crashed === NONE) return false;
-      this.#crashed[itsClass] = this.#next[crashed] as number;
-      this.#place(crashed);
+      this.#crashed[mutationClass] = this.#next[crashed] as number;
+      this.#linearize(crashed);
       return true;
     }
-    this.#completed[itsClass] = this.#merge(
+    this.#completed[mutationClass] = this.#merge(
       this.#next[first] as number,
       this.#right[first] as number,
     );
-    this.#place(first);
+    this.#linearize(first);
     return true;
   }
 
@@ -188,15 +192,15 @@ class Walk {
   }
 
   /** Linearizes all pending reads that match the current state. */
-  #serve(): void {
+  #linearizeReads(): void {
     const first = this.#reads.get(this.#state);
     if (first === undefined) return;
     this.#reads.delete(this.#state);
-    for (let row = first; row !== NONE; row = this.#next[row] as number) this.#place(row);
+    for (let row = first; row !== NONE; row = this.#next[row] as number) this.#linearize(row);
   }
 
-  #place(row: number): void {
-    this.#isPlaced[row] = 1;
-    this.#order[this.#placed++] = row;
+  #linearize(row: number): void {
+    this.#isLinearized[row] = 1;
+    this.#order[this.#linearizedCount++] = row;
   }
 }

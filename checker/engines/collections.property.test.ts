@@ -2,15 +2,15 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { disagreement, modelNamed, nothingMet, smallOptions } from '../testing/agreement.ts';
+import { findDisagreement, modelNamed, emptyCoverage, smallOptions } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { simulate } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import { counter } from './counter.ts';
+import { counterEngine } from './counter.ts';
 import type { Decision, Engine } from './decision.ts';
-import { list } from './list.ts';
-import { set } from './set.ts';
+import { listEngine } from './list.ts';
+import { setEngine } from './set.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const RUNS = 1_500;
@@ -37,16 +37,16 @@ function decide(
  *
  * @param what - the function, argument and result of each letter
  */
-function draw(
-  drawing: string,
+function parseTimeline(
+  timeline: string,
   what: Readonly<Record<string, readonly [string, Json, Json?]>>,
 ): readonly Operation[] {
-  return Array.from(drawing)
+  return Array.from(timeline)
     .filter((letter) => letter in what)
     .map((letter, process): Operation => {
       const [f, input, output] = what[letter] ?? ['', null];
-      const invoke = drawing.indexOf(letter);
-      const end = drawing.indexOf(letter.toLowerCase());
+      const invoke = timeline.indexOf(letter);
+      const end = timeline.indexOf(letter.toLowerCase());
       const outcome = end < 0 ? 'info' : 'ok';
       const at = end < 0 ? Infinity : end;
       const times = { invoke, return: at, invokeTime: invoke, returnTime: at };
@@ -58,7 +58,7 @@ function draw(
 
 describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for %s', (model) => {
   test('the engine agrees with brute force on about 12 operations, and its conflicts and failing prefixes are valid', () => {
-    const met = nothingMet();
+    const coverage = emptyCoverage();
     // Each order of the crashed appends gives a different list, so lists get fewer crashes.
     const isOrdered = model === 'append-list';
     const options = fc
@@ -71,20 +71,20 @@ describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for
       }));
     fc.assert(
       fc.property(options, (each) => {
-        expect(disagreement(each, met, 'brute force')).toBeUndefined();
+        expect(findDisagreement(each, coverage, 'brute force')).toBeUndefined();
       }),
       { numRuns: RUNS },
     );
-    expect(Math.min(met.valid, met.invalid)).toBeGreaterThan(RUNS / 5);
-    expect(met.ranks).toBeGreaterThan(RUNS / 10);
-    expect(met.conflicts).toBeGreaterThan(model.endsWith('counter') ? -1 : RUNS / 10);
+    expect(Math.min(coverage.valid, coverage.invalid)).toBeGreaterThan(RUNS / 5);
+    expect(coverage.ranks).toBeGreaterThan(RUNS / 10);
+    expect(coverage.conflicts).toBeGreaterThan(model.endsWith('counter') ? -1 : RUNS / 10);
   });
 });
 
-test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>([
+test.each<[string, Engine, string, string, Parameters<typeof parseTimeline>[1], string]>([
   [
     'a read that misses an element that was acknowledged earlier',
-    set,
+    setEngine,
     'set',
     'AaBbRr',
     { A: ['add', 1], B: ['add', 2], R: ['read', null, [2]] },
@@ -92,7 +92,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   ],
   [
     'a read of an element whose add was not yet invoked',
-    set,
+    setEngine,
     'set',
     'RrAa',
     { A: ['add', 1], R: ['read', null, [1]] },
@@ -100,7 +100,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   ],
   [
     'two reads that each miss an element of the other',
-    set,
+    setEngine,
     'set',
     'ABRSabrs',
     { A: ['add', 1], B: ['add', 2], R: ['read', null, [1]], S: ['read', null, [2]] },
@@ -108,7 +108,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   ],
   [
     'a read that sees the second of two sequential adds but not the first',
-    set,
+    setEngine,
     'set',
     'RAaBbr',
     { A: ['add', 1], B: ['add', 2], R: ['read', null, [2]] },
@@ -116,7 +116,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   ],
   [
     'a read with a duplicate element',
-    set,
+    setEngine,
     'set',
     'AaRr',
     { A: ['add', 1], R: ['read', null, [1, 1]] },
@@ -124,7 +124,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   ],
   [
     'two reads with the same elements in different orders',
-    list,
+    listEngine,
     'append-list',
     'ABabRrSs',
     { A: ['append', 1], B: ['append', 2], R: ['read', null, [1, 2]], S: ['read', null, [2, 1]] },
@@ -132,19 +132,19 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   ],
   [
     'a read that reverses two successive appends',
-    list,
+    listEngine,
     'append-list',
     'RAaBbr',
     { A: ['append', 1], B: ['append', 2], R: ['read', null, [2, 1]] },
     'AR',
   ],
-])('the set and list engines reject %s', (_, engine, model, drawing, what, conflict) => {
-  const operations = draw(drawing, what);
+])('the set and list engines reject %s', (_, engine, model, timeline, what, conflict) => {
+  const operations = parseTimeline(timeline, what);
   expect(isLinearizableByBruteForce(operations, model)).toBe(false);
   const decision = decide(engine, operations, model);
   const rows = decision?.type === 'not-linearizable' ? (decision.conflict ?? []) : [];
   const letters = rows
-    .map((row) => drawing[operations[row]?.invoke ?? -1])
+    .map((row) => timeline[operations[row]?.invoke ?? -1])
     .toSorted((a = '', b = '') => (a < b ? -1 : 1));
   expect(letters.join('')).toBe(conflict);
 });
@@ -152,31 +152,33 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
 test('the counter engine rejects reads of 1 both before and after an increment', () => {
   const add = ['add', 1] as const;
   const read = ['read', null, 1] as const;
-  const operations = draw('ABRrCcSsab', { A: add, B: add, C: add, R: read, S: read });
+  const operations = parseTimeline('ABRrCcSsab', { A: add, B: add, C: add, R: read, S: read });
   expect(isLinearizableByBruteForce(operations, 'counter')).toBe(false);
-  expect(decide(counter, operations, 'counter')).toMatchObject({ type: 'not-linearizable' });
+  expect(decide(counterEngine, operations, 'counter')).toMatchObject({ type: 'not-linearizable' });
 });
 
 test('the counter engine defers to the general search if adds of different amounts overlap', () => {
   const what = { A: ['add', 1], B: ['add', 2], R: ['read', null, 3] } as const;
-  expect(decide(counter, draw('AaBbRr', what), 'counter')?.type).toBe('linearizable');
-  expect(decide(counter, draw('ABabRr', what), 'counter')).toBeUndefined();
+  expect(decide(counterEngine, parseTimeline('AaBbRr', what), 'counter')?.type).toBe(
+    'linearizable',
+  );
+  expect(decide(counterEngine, parseTimeline('ABabRr', what), 'counter')).toBeUndefined();
   // A crashed add overlaps every later operation.
-  expect(decide(counter, draw('ABbRr', what), 'counter')).toBeUndefined();
+  expect(decide(counterEngine, parseTimeline('ABbRr', what), 'counter')).toBeUndefined();
 });
 
 test('a set read may see the element of a crashed add, even if a later add of that element completed', () => {
   const add = ['add', 1] as const;
-  const operations = draw('ARrBb', { A: add, B: add, R: ['read', null, [1]] });
-  expect(decide(set, operations, 'set')).toMatchObject({ type: 'linearizable' });
+  const operations = parseTimeline('ARrBb', { A: add, B: add, R: ['read', null, [1]] });
+  expect(decide(setEngine, operations, 'set')).toMatchObject({ type: 'linearizable' });
 });
 
 test.each([
-  ['set', set, {}],
-  ['set', set, { values: 50 }],
-  ['append-list', list, {}],
-  ['append-list', list, { values: 3 }],
-  ['counter', counter, { values: 2 }],
+  ['set', setEngine, {}],
+  ['set', setEngine, { values: 50 }],
+  ['append-list', listEngine, {}],
+  ['append-list', listEngine, { values: 3 }],
+  ['counter', counterEngine, { values: 2 }],
 ] as const)(
   'the engine for %s finds a valid order of 20,000 operations (case %#)',
   (model, engine, few) => {
@@ -190,9 +192,9 @@ test.each([
 );
 
 test.each([
-  ['set', set],
-  ['append-list', list],
-  ['counter', counter],
+  ['set', setEngine],
+  ['append-list', listEngine],
+  ['counter', counterEngine],
 ] as const)('the engine for %s reports whether it ran out of memory or time', (model, engine) => {
   const size = { operations: 36_000, processes: 4, values: model === 'counter' ? 2 : 200_000 };
   const readRate = model === 'counter' ? 0.5 : 0.002;

@@ -1,12 +1,12 @@
 import { assertNever } from '../assert.ts';
 import { NEVER, type Table } from '../history/table.ts';
-import { walkChain, type Chain } from './chain.ts';
+import { walkChain, type StateChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { NONE } from './numbering.ts';
-import { gaveUp, hasRoom, refutedBy } from './wgl/slots.ts';
+import { unknownDecision, fitsMemoryBudget, refutationFromConflict } from './wgl/slots.ts';
 
 /** The class of mutations whose result does not reveal their position in the order. */
-const ANY = 0;
+const ANY_POSITION_CLASS = 0;
 
 /**
  * Decides counter histories in linear time if overlapping adds always add the same amount. This
@@ -27,90 +27,90 @@ const ANY = 0;
  * No cheap condition decides all other counter histories: finding which of several pending adds a
  * read has seen is already a subset sum problem.
  */
-export const counter: Engine = {
+export const counterEngine: Engine = {
   name: 'counter',
   prepare(table, model) {
     if (model.structure !== 'counter' && model.structure !== 'grow-counter') return undefined;
-    const sizes = sizesOf(table);
-    const isTelling = table.columns.f.includes(table.columns.functions.indexOf('incr'));
-    if (!(isTelling ? isUniform(sizes) : isForced(table, sizes))) return undefined;
+    const amounts = readAmounts(table);
+    const returnsSum = table.columns.f.includes(table.columns.functions.indexOf('incr'));
+    if (!(returnsSum ? isUniform(amounts) : isAmountOrderFixed(table, amounts))) return undefined;
     return function* (budget): Generator<'running', Decision> {
-      if (!hasRoom(table, budget)) return gaveUp('memory');
-      const chain = isTelling ? tellingChainOf(table, sizes) : chainOf(table, sizes);
-      if ('conflict' in chain) return refutedBy(table, chain.conflict);
-      const walked = yield* walkChain(table, chain, budget);
-      switch (walked.type) {
+      if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
+      const chain = returnsSum ? buildIncrChain(table, amounts) : buildChain(table, amounts);
+      if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
+      const result = yield* walkChain(table, chain, budget);
+      switch (result.type) {
         case 'order':
-          return { type: 'linearizable', order: walked.order };
+          return { type: 'linearizable', order: result.order };
         case 'stuck':
           return {
             type: 'not-linearizable',
-            byRank: isTelling ? toldBy(table, chain, walked) : walked.rank,
+            byRank: returnsSum ? findRefutingRank(table, chain, result) : result.rank,
             conflict: undefined,
           };
         case 'late':
-          return gaveUp('time');
+          return unknownDecision('time');
         default:
-          return assertNever(walked);
+          return assertNever(result);
       }
     };
   },
 };
 
 /** Returns the amount that each operation adds, which is 0 for a read. */
-function sizesOf(table: Table): Float64Array {
+function readAmounts(table: Table): Float64Array {
   const { columns, size } = table;
   const read = columns.functions.indexOf('read');
-  const sizes = new Float64Array(size);
+  const amounts = new Float64Array(size);
   for (let row = 0; row < size; row++) {
     if (columns.f[row] !== read)
-      sizes[row] = Number(columns.values.value(columns.input[row] as number));
+      amounts[row] = Number(columns.values.value(columns.input[row] as number));
   }
-  return sizes;
+  return amounts;
 }
 
 /** Returns true if all nonzero amounts are equal. */
-function isUniform(sizes: Float64Array): boolean {
-  const size = sizes.find((its) => its !== 0);
-  return sizes.every((its) => its === 0 || its === size);
+function isUniform(amounts: Float64Array): boolean {
+  const size = amounts.find((amount) => amount !== 0);
+  return amounts.every((amount) => amount === 0 || amount === size);
 }
 
 /** Returns true if overlapping adds always add the same amount. */
-function isForced(table: Table, sizes: Float64Array): boolean {
+function isAmountOrderFixed(table: Table, amounts: Float64Array): boolean {
   let pending = 0;
   let size = 0;
   for (const event of table.events) {
-    const its = sizes[event >>> 1] as number;
-    if (its === 0) continue;
+    const amount = amounts[event >>> 1] as number;
+    if (amount === 0) continue;
     if ((event & 1) === 1) {
       pending--;
     } else {
-      if (pending > 0 && its !== size) return false;
-      size = its;
+      if (pending > 0 && amount !== size) return false;
+      size = amount;
       pending++;
     }
   }
   return true;
 }
 
-function chainOf(table: Table, sizes: Float64Array): Chain {
+function buildChain(table: Table, amounts: Float64Array): StateChain {
   const { columns, size } = table;
   const classes = new Map<number, number>();
   const classOf = new Int32Array(size).fill(NONE);
-  const wants = new Float64Array(size).fill(NaN);
+  const expectedState = new Float64Array(size).fill(NaN);
   const steps: number[] = [];
   const sums = [0];
   const add = columns.functions.indexOf('add');
   for (let row = 0; row < size; row++) {
-    const its = sizes[row] as number;
-    if (its !== 0) {
-      const itsClass = classes.get(its) ?? classes.size;
-      classes.set(its, itsClass);
-      classOf[row] = itsClass;
-      steps.push(itsClass);
-      sums.push((sums.at(-1) ?? 0) + its);
+    const amount = amounts[row] as number;
+    if (amount !== 0) {
+      const mutationClass = classes.get(amount) ?? classes.size;
+      classes.set(amount, mutationClass);
+      classOf[row] = mutationClass;
+      steps.push(mutationClass);
+      sums.push((sums.at(-1) ?? 0) + amount);
     } else if (columns.f[row] !== add && table.return[row] !== NEVER) {
-      wants[row] = Number(columns.values.value(columns.output[row] as number));
+      expectedState[row] = Number(columns.values.value(columns.output[row] as number));
     }
   }
   return {
@@ -118,7 +118,7 @@ function chainOf(table: Table, sizes: Float64Array): Chain {
     classes: classes.size,
     steps: Int32Array.from(steps),
     stateAfter: Float64Array.from(sums),
-    wants,
+    expectedState,
   };
 }
 
@@ -126,38 +126,40 @@ function chainOf(table: Table, sizes: Float64Array): Chain {
  * Builds the chain of sums for a history with `incr` operations and equal amounts. Returns a
  * conflict instead if an incr returned an impossible or duplicate result.
  */
-function tellingChainOf(
+function buildIncrChain(
   table: Table,
-  sizes: Float64Array,
-): Chain | { readonly conflict: readonly number[] } {
+  amounts: Float64Array,
+): StateChain | { readonly conflict: readonly number[] } {
   const { columns, size: rows } = table;
-  const size = sizes.find((its) => its !== 0) ?? 0;
-  const stepCount = sizes.reduce((count, its) => count + (its === 0 ? 0 : 1), 0);
+  const size = amounts.find((amount) => amount !== 0) ?? 0;
+  const stepCount = amounts.reduce((count, amount) => count + (amount === 0 ? 0 : 1), 0);
   const classOf = new Int32Array(rows).fill(NONE);
-  const wants = new Float64Array(rows).fill(NaN);
-  const steps = new Int32Array(stepCount).fill(ANY);
+  const expectedState = new Float64Array(rows).fill(NaN);
+  const steps = new Int32Array(stepCount).fill(ANY_POSITION_CLASS);
   /** The row of the `incr` that returned each sum. */
-  const tellerOf = new Int32Array(stepCount).fill(NONE);
+  const incrOfSum = new Int32Array(stepCount).fill(NONE);
   const add = columns.functions.indexOf('add');
   let classes = 1;
   for (let row = 0; row < rows; row++) {
-    const isTelling = columns.f[row] !== add && table.return[row] !== NEVER;
-    const told = isTelling ? Number(columns.values.value(columns.output[row] as number)) : NaN;
-    if (sizes[row] === 0) {
-      wants[row] = told;
+    const returnsSum = columns.f[row] !== add && table.return[row] !== NEVER;
+    const returnedSum = returnsSum
+      ? Number(columns.values.value(columns.output[row] as number))
+      : NaN;
+    if (amounts[row] === 0) {
+      expectedState[row] = returnedSum;
       continue;
     }
-    classOf[row] = isTelling ? classes++ : ANY;
-    if (!isTelling) continue;
-    const step = told / size - 1;
-    const other = tellerOf[step];
+    classOf[row] = returnsSum ? classes++ : ANY_POSITION_CLASS;
+    if (!returnsSum) continue;
+    const step = returnedSum / size - 1;
+    const other = incrOfSum[step];
     if (other === undefined) return { conflict: [row] };
     if (other !== NONE) return { conflict: [other, row] };
-    tellerOf[step] = row;
+    incrOfSum[step] = row;
     steps[step] = classOf[row] as number;
   }
   const stateAfter = Float64Array.from({ length: stepCount + 1 }, (_, step) => step * size);
-  return { classOf, classes, steps, stateAfter, wants };
+  return { classOf, classes, steps, stateAfter, expectedState };
 }
 
 /**
@@ -166,19 +168,19 @@ function tellingChainOf(
  * that took one of the steps so far. The prefix in which they have all returned is refuted. All
  * other incrs were invoked later and cannot help.
  */
-function toldBy(
+function findRefutingRank(
   table: Table,
-  { classOf, steps }: Chain,
+  { classOf, steps }: StateChain,
   { rank, position }: { readonly rank: number; readonly position: number },
 ): number {
   const isNeeded = new Set(steps.subarray(0, position + 1));
   let byRank = rank;
   for (let row = 0; row < table.size; row++) {
     const returned = table.return[row] as number;
-    const itsClass = classOf[row] as number;
-    if (returned === NEVER || itsClass <= ANY) continue;
-    const isUnderWay = (table.invoke[row] as number) < rank;
-    if (isUnderWay || isNeeded.has(itsClass)) byRank = Math.max(byRank, returned);
+    const mutationClass = classOf[row] as number;
+    if (returned === NEVER || mutationClass <= ANY_POSITION_CLASS) continue;
+    const isPending = (table.invoke[row] as number) < rank;
+    if (isPending || isNeeded.has(mutationClass)) byRank = Math.max(byRank, returned);
   }
   return byRank;
 }

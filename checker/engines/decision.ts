@@ -10,7 +10,7 @@ import type { Slice } from './run.ts';
 export type Decision =
   /** `order` is a legal order of all completed operations and the crashed ones that they need. */
   | { readonly type: 'linearizable'; readonly order: Int32Array }
-  | Refuted
+  | NotLinearizable
   | {
       readonly type: 'unknown';
       readonly reason: UnknownReason;
@@ -19,7 +19,7 @@ export type Decision =
     };
 
 /** The decision that no legal order exists, with any evidence that the engine found on the way. */
-export interface Refuted {
+export interface NotLinearizable {
   readonly type: 'not-linearizable';
   /**
    * The rank of a completion such that the prefix that ends with it has no legal order. Engines
@@ -43,7 +43,7 @@ export interface Refuted {
 }
 
 /** A decision, with the name of the engine that made it. */
-export type Decided = Decision & { readonly engine: EngineName };
+export type EngineDecision = Decision & { readonly engine: EngineName };
 
 /** An algorithm that decides linearizability. Most engines support only some histories. */
 export interface Engine {

@@ -3,7 +3,7 @@ import { NULL } from '../history/values.ts';
 import { NONE, Numbering } from './numbering.ts';
 
 /** The inserted elements and the read results of a set or list history, numbered densely. */
-export interface Contents {
+export interface CollectionIndex {
   /** The number of distinct inserted elements. They are numbered in order of first invocation. */
   readonly elements: number;
   /** The element that each operation inserts, or NONE for a read. */
@@ -13,21 +13,21 @@ export interface Contents {
   /** True if no element is inserted twice. */
   readonly isUnique: boolean;
   /** The distinct results of completed reads. */
-  readonly results: readonly Result[];
+  readonly results: readonly ReadResult[];
   /** The index in `results` for each completed read, or NONE for other rows. */
   readonly resultOf: Int32Array;
   /** Converts a value id to an element number. Returns NONE if the value is never inserted. */
   readonly numberOf: (id: number) => number;
 }
 
-export interface Result {
+export interface ReadResult {
   /** The value ids of the elements that the read returned. */
   readonly ids: Int32Array;
   readonly firstToReturn: number;
 }
 
 /** @param put - the name of the inserting function. All other functions are reads. */
-export function contentsOf(table: Table, put: string): Contents {
+export function indexCollection(table: Table, put: string): CollectionIndex {
   const { size, columns } = table;
   const { values, input, output } = columns;
   const putNumber = columns.functions.indexOf(put);

@@ -2,20 +2,20 @@ import type { Table } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import type { Decision, Engine } from './decision.ts';
 import { Numbering } from './numbering.ts';
-import { gaveUp, hasRoom } from './wgl/slots.ts';
+import { unknownDecision, fitsMemoryBudget } from './wgl/slots.ts';
 
 /**
  * Decides unique-id generators in linear time. A history is linearizable iff no two completed
  * operations returned the same id. Their order is irrelevant, so each is linearized at its
  * invocation. Crashed operations are ignored.
  */
-export const ids: Engine = {
+export const idsEngine: Engine = {
   name: 'ids',
   prepare(table, model) {
     if (model.structure !== 'ids') return undefined;
     // oxlint-disable-next-line require-yield -- even a million operations take only milliseconds
     return function* (budget): Generator<'running', Decision> {
-      return hasRoom(table, budget) ? decide(table) : gaveUp('memory');
+      return fitsMemoryBudget(table, budget) ? decide(table) : unknownDecision('memory');
     };
   },
 };

@@ -3,23 +3,27 @@ import { expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
 import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { modelNamed, weakened } from '../testing/agreement.ts';
+import { modelNamed, weakenOthers } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { type Draw, type Kind, kindOf } from '../testing/objects.ts';
+import {
+  type CallGeneratorContext,
+  type ObjectSimulation,
+  simulationForModel,
+} from '../testing/objects.ts';
 import { simulate } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
-import { laws } from './laws.ts';
+import { lawsEngine } from './laws.ts';
 
 const RUNS = 10_000;
 const ACCOUNTS = ['x', 'y', 'z'];
-const OPENING = 3;
+const OPENING_BALANCE = 3;
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
-type Part = readonly [word: string, account: string, value: Json];
+type MicroOp = readonly [word: string, account: string, value: Json];
 
 /** Simulates clients that transfer money between three accounts, using possibly stale balances. */
-function accounts(): Kind {
-  const kind = kindOf('txn-kv', false);
+function transferKind(): ObjectSimulation {
+  const kind = simulationForModel('txn-kv', false);
   let balances = new Map<string, number>();
   return {
     make(isCasObserved) {
@@ -27,12 +31,12 @@ function accounts(): Kind {
       balances = new Map();
       return {
         call(f, value, process) {
-          const answer = store.call(f, value, process);
-          const isDone = answer?.type === 'ok' && answer.applied !== false;
-          for (const [word, account, its] of isDone ? (value as readonly Part[]) : []) {
-            if (word === 'write') balances.set(account, Number(its));
+          const response = store.call(f, value, process);
+          const isDone = response?.type === 'ok' && response.applied !== false;
+          for (const [verb, account, balance] of isDone ? (value as readonly MicroOp[]) : []) {
+            if (verb === 'write') balances.set(account, Number(balance));
           }
-          return answer;
+          return response;
         },
       };
     },
@@ -40,12 +44,15 @@ function accounts(): Kind {
   };
 }
 
-function drawTransaction(draw: Draw, balances: ReadonlyMap<string, number>): readonly Part[] {
+function drawTransaction(
+  draw: CallGeneratorContext,
+  balances: ReadonlyMap<string, number>,
+): readonly MicroOp[] {
   if (draw.random() < draw.readRate) return ACCOUNTS.map((account) => ['read', account, null]);
   if (balances.size === 0) {
     return [
-      ...ACCOUNTS.map((account): Part => ['if', account, null]),
-      ...ACCOUNTS.map((account): Part => ['write', account, OPENING]),
+      ...ACCOUNTS.map((account): MicroOp => ['if', account, null]),
+      ...ACCOUNTS.map((account): MicroOp => ['write', account, OPENING_BALANCE]),
     ];
   }
   const from = draw.below(3);
@@ -69,21 +76,21 @@ const history = fc
     isCasObserved: fc.boolean(),
     changes: fc.constantFrom(0, 1, 2),
   })
-  .map((options) => simulate({ ...options, model: 'txn-kv', kind: accounts() }));
+  .map((options) => simulate({ ...options, model: 'txn-kv', kind: transferKind() }));
 
 /** Returns true if a read saw all accounts with a wrong total. Independent of the engine. */
 function hasOtherTotal({ outcome, output }: Operation): boolean {
-  const parts = outcome === 'ok' && Array.isArray(output) ? (output as readonly Part[]) : [];
-  const isWhole = parts.length === ACCOUNTS.length && parts.every(([word]) => word === 'read');
+  const parts = outcome === 'ok' && Array.isArray(output) ? (output as readonly MicroOp[]) : [];
+  const isWhole = parts.length === ACCOUNTS.length && parts.every(([verb]) => verb === 'read');
   const sum = parts.reduce((all, [, , value]) => all + Number(value), 0);
-  return isWhole && parts.every(([, , value]) => value !== null) && sum !== 3 * OPENING;
+  return isWhole && parts.every(([, , value]) => value !== null) && sum !== 3 * OPENING_BALANCE;
 }
 
 function conflictIn(
   operations: readonly Operation[],
   model: string,
 ): readonly number[] | undefined {
-  const decision = laws.prepare(Table.of(operations), modelNamed(model))?.(UNLIMITED).next();
+  const decision = lawsEngine.prepare(Table.of(operations), modelNamed(model))?.(UNLIMITED).next();
   if (decision === undefined) return undefined;
   const { value } = decision;
   if (typeof value === 'string' || value.type !== 'not-linearizable')
@@ -92,57 +99,68 @@ function conflictIn(
 }
 
 test('the invariant engine (laws) rejects every read of a wrong total and no linearizable history', () => {
-  const met = { opened: 0, refuted: 0, totals: 0, valid: 0 };
+  const coverage = { opened: 0, refuted: 0, totals: 0, valid: 0 };
   fc.assert(
     fc.property(history, (operations) => {
       const conflict = conflictIn(operations, 'txn-kv');
       const isOpened = operations.some(
         ({ input, applied }) => applied && JSON.stringify(input).includes('["if","x",null]'),
       );
-      if (isOpened) met.opened++;
+      if (isOpened) coverage.opened++;
       const isBroken = isOpened && operations.some(hasOtherTotal);
-      if (isBroken) met.totals++;
+      if (isBroken) coverage.totals++;
       expect(isBroken && conflict === undefined).toBe(false);
       const isValid = isLinearizableByBruteForce(operations, 'txn-kv');
-      if (isValid) met.valid++;
+      if (isValid) coverage.valid++;
       if (conflict === undefined) return;
-      met.refuted++;
+      coverage.refuted++;
       expect(isValid).toBe(false);
       // The conflict must refute the history even if all other outcomes are unknown.
-      const rest = weakened(Table.of(operations), modelNamed('txn-kv'), (row) =>
+      const rest = weakenOthers(Table.of(operations), modelNamed('txn-kv'), (row) =>
         conflict.includes(row),
       );
       expect(isLinearizableByBruteForce(rest, 'txn-kv')).toBe(false);
     }),
     { numRuns: RUNS },
   );
-  expect(met.opened).toBeGreaterThan(RUNS / 2);
-  expect(met.valid).toBeGreaterThan(RUNS / 4);
-  expect(met.refuted).toBeGreaterThan(RUNS / 10);
-  expect(met.totals).toBeGreaterThan(RUNS / 40);
+  expect(coverage.opened).toBeGreaterThan(RUNS / 2);
+  expect(coverage.valid).toBeGreaterThan(RUNS / 4);
+  expect(coverage.refuted).toBeGreaterThan(RUNS / 10);
+  expect(coverage.totals).toBeGreaterThan(RUNS / 40);
 });
 
-const OPEN: readonly Part[] = [
+const OPEN: readonly MicroOp[] = [
   ['if', 'x', null],
   ['if', 'y', null],
   ['write', 'x', 5],
   ['write', 'y', 5],
 ];
 
-function done(at: number, value: readonly Part[], output: readonly Part[] = value): Operation {
+function completedTxn(
+  at: number,
+  value: readonly MicroOp[],
+  output: readonly MicroOp[] = value,
+): Operation {
   const times = { invoke: 2 * at, return: 2 * at + 1, invokeTime: 2 * at, returnTime: 2 * at + 1 };
-  const who = { id: 2 * at, process: 0, f: 'txn', key: undefined, node: 'n1', servedBy: undefined };
-  return { ...who, ...times, input: value, output, outcome: 'ok', applied: true };
+  const identity = {
+    id: 2 * at,
+    process: 0,
+    f: 'txn',
+    key: undefined,
+    node: 'n1',
+    servedBy: undefined,
+  };
+  return { ...identity, ...times, input: value, output, outcome: 'ok', applied: true };
 }
 
-const seen = (x: Json, y: Json): readonly Part[] => [
+const readBoth = (x: Json, y: Json): readonly MicroOp[] => [
   ['read', 'x', x],
   ['read', 'y', y],
 ];
 
 test('a read of a wrong account total is a violation, and the explanation gives both totals', () => {
   const verdict = checkKey(
-    [done(0, OPEN), done(1, seen(null, null), seen(5, 4))],
+    [completedTxn(0, OPEN), completedTxn(1, readBoth(null, null), readBoth(5, 4))],
     modelNamed('txn-kv'),
     UNLIMITED,
   );
@@ -154,7 +172,7 @@ test('a read of a wrong account total is a violation, and the explanation gives 
 
 test('the explanation names a balance that no transaction wrote, even if the total is correct', () => {
   const verdict = checkKey(
-    [done(0, OPEN), done(1, seen(null, null), seen(-5, 15))],
+    [completedTxn(0, OPEN), completedTxn(1, readBoth(null, null), readBoth(-5, 15))],
     modelNamed('txn-kv'),
     UNLIMITED,
   );
@@ -162,11 +180,15 @@ test('the explanation names a balance that no transaction wrote, even if the tot
 });
 
 test('the invariant engine (laws) does not check the total if a transaction is not a pure transfer', () => {
-  const gift: readonly Part[] = [
+  const gift: readonly MicroOp[] = [
     ['if', 'x', 5],
     ['write', 'x', 6],
   ];
-  const operations = [done(0, OPEN), done(1, gift), done(2, seen(null, null), seen(6, 5))];
+  const operations = [
+    completedTxn(0, OPEN),
+    completedTxn(1, gift),
+    completedTxn(2, readBoth(null, null), readBoth(6, 5)),
+  ];
   expect(conflictIn(operations, 'txn-kv')).toBeUndefined();
   expect(checkKey(operations, modelNamed('txn-kv'), UNLIMITED).valid).toBe(true);
 });

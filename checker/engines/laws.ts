@@ -1,32 +1,32 @@
 import { Cursor, type Table } from '../history/table.ts';
 import { leaseLock } from '../models/lease-lock.ts';
 import { txnKv } from '../models/txn-kv.ts';
-import { brokenBalances } from './balances.ts';
+import { findInconsistentBankReads } from './balances.ts';
 import type { Engine } from './decision.ts';
 import { NONE } from './numbering.ts';
-import { refutedBy } from './wgl/slots.ts';
-import { brokenTotal } from './totals.ts';
+import { refutationFromConflict } from './wgl/slots.ts';
+import { findWrongTotalRead } from './totals.ts';
 
 /**
  * Checks invariants that hold in every legal history: transfers preserve the total of all accounts,
  * and fencing tokens increase. A violation refutes the history; otherwise another engine decides.
  * The check takes one pass, so it finds violations for which a search would exceed its budget.
  */
-export const laws: Engine = {
+export const lawsEngine: Engine = {
   name: 'laws',
   prepare(table, model) {
     const broken =
       model.name === txnKv.name
-        ? brokenTotal(table)
+        ? findWrongTotalRead(table)
         : model.name === leaseLock.name
-          ? brokenOrder(table)
+          ? findMisorderedTokens(table)
           : model.structure === 'bank'
-            ? brokenBalances(table, model)
+            ? findInconsistentBankReads(table, model)
             : undefined;
     if (broken === undefined) return undefined;
     // oxlint-disable-next-line require-yield -- the result is known already
     return function* () {
-      return refutedBy(table, broken);
+      return refutationFromConflict(table, broken);
     };
   },
 };
@@ -39,16 +39,16 @@ export const laws: Engine = {
  *
  * @returns the rows of both acquires, or undefined if there is no such pair
  */
-function brokenOrder(table: Table): readonly number[] | undefined {
+function findMisorderedTokens(table: Table): readonly number[] | undefined {
   const cursor = new Cursor(table.columns);
   const holders = new Map<number, number>();
   /** For each row: the acquire with the greatest token completed before the row's invocation. */
   const before = new Int32Array(table.size).fill(NONE);
-  let [greatest, its] = [-Infinity, NONE];
+  let [greatest, greatestRow] = [-Infinity, NONE];
   for (const event of table.events) {
     const row = event >>> 1;
     if ((event & 1) === 0) {
-      before[row] = its;
+      before[row] = greatestRow;
       continue;
     }
     const { f, applied, output } = cursor.at(row);
@@ -59,7 +59,7 @@ function brokenOrder(table: Table): readonly number[] | undefined {
     const earlier = before[row] as number;
     if (earlier !== NONE && Number(cursor.at(earlier).output) > token) return [earlier, row];
     holders.set(token, row);
-    if (token > greatest) [greatest, its] = [token, row];
+    if (token > greatest) [greatest, greatestRow] = [token, row];
   }
   return undefined;
 }

@@ -3,10 +3,16 @@ import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import { walkChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
-import { contentsOf, type Contents, type Result } from './elements.ts';
+import { indexCollection, type CollectionIndex, type ReadResult } from './elements.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
-import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy } from './wgl/slots.ts';
+import {
+  unknownDecision,
+  fitsMemoryBudget,
+  LEFT_OUT,
+  placeInSlots,
+  refutationFromConflict,
+} from './wgl/slots.ts';
 
 /** The number of result elements between two deadline checks: a few milliseconds of work. */
 const ELEMENTS_PER_SLICE = 1 << 19;
@@ -26,40 +32,40 @@ const ELEMENTS_PER_SLICE = 1 << 19;
  * - If elements repeat, L is a chain of steps, and any append of the right element can take a step.
  *   `walkChain` decides that case.
  */
-export const list: Engine = {
+export const listEngine: Engine = {
   name: 'list',
   prepare: (table, model) =>
     model.structure === 'list' ? (budget) => decide(table, budget) : undefined,
 };
 
 function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
-  if (!hasRoom(table, budget)) return gaveUp('memory');
-  const contents = contentsOf(table, 'append');
+  if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
+  const contents = indexCollection(table, 'append');
   const { results } = contents;
-  const none: Result = { ids: new Int32Array(0), firstToReturn: NONE };
+  const none: ReadResult = { ids: new Int32Array(0), firstToReturn: NONE };
   let longest = none;
   for (const each of results) if (each.ids.length > longest.ids.length) longest = each;
   let work = 0;
   for (const { ids, firstToReturn } of results) {
     for (let i = 0; i < ids.length; i++) {
       if (ids[i] === longest.ids[i]) continue;
-      return refutedBy(table, [firstToReturn, longest.firstToReturn]);
+      return refutationFromConflict(table, [firstToReturn, longest.firstToReturn]);
     }
     work += ids.length;
     if (work < ELEMENTS_PER_SLICE) continue;
-    if (budget.now() >= budget.deadlineNs) return gaveUp('time');
+    if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
     work = 0;
     yield 'running';
   }
-  const final = finalOf(contents, longest.ids);
+  const final = numberElements(contents, longest.ids);
   // The read returned an element more often than it was appended.
-  if (final === undefined) return refutedBy(table, [longest.firstToReturn]);
+  if (final === undefined) return refutationFromConflict(table, [longest.firstToReturn]);
   if (contents.isUnique) return decideUnique(table, contents, final);
   return yield* decideRepeated({ table, contents, final, longest, budget });
 }
 
 /** Maps value ids to element numbers, or to undefined if one occurs more often than appended. */
-function finalOf(contents: Contents, ids: Int32Array): Int32Array | undefined {
+function numberElements(contents: CollectionIndex, ids: Int32Array): Int32Array | undefined {
   const { elements, elementOf, numberOf } = contents;
   const left = new Int32Array(elements);
   for (const element of elementOf) {
@@ -75,7 +81,7 @@ function finalOf(contents: Contents, ids: Int32Array): Int32Array | undefined {
   return final;
 }
 
-function decideUnique(table: Table, contents: Contents, final: Int32Array): Decision {
+function decideUnique(table: Table, contents: CollectionIndex, final: Int32Array): Decision {
   const { elements, elementOf, resultOf, results } = contents;
   const last = 2 * final.length + 1;
   const slotOfElement = new Int32Array(elements).fill(last);
@@ -85,25 +91,28 @@ function decideUnique(table: Table, contents: Contents, final: Int32Array): Deci
     const element = elementOf[row] as number;
     const result = resultOf[row] as number;
     if (element !== NONE) {
-      const its = slotOfElement[element] as number;
-      if (its < last || table.isCompleted(row)) slot[row] = its;
+      const elementSlot = slotOfElement[element] as number;
+      if (elementSlot < last || table.isCompleted(row)) slot[row] = elementSlot;
     } else if (result !== NONE) {
-      slot[row] = 2 * (results[result] as Result).ids.length;
+      slot[row] = 2 * (results[result] as ReadResult).ids.length;
     }
   }
   const placed = placeInSlots(table, { slot, isFlexible: new Uint8Array(table.size), last });
   if (placed.type === 'order') return { type: 'linearizable', order: placed.order };
   const { before, after } = placed;
   // The read misses an element that was read or acknowledged earlier.
-  if (elementOf[after] === NONE) return refutedBy(table, [before, after]);
+  if (elementOf[after] === NONE) return refutationFromConflict(table, [before, after]);
   // The read returned an element whose append was not yet invoked.
-  if (elementOf[before] === NONE) return refutedBy(table, [before]);
+  if (elementOf[before] === NONE) return refutationFromConflict(table, [before]);
   // A read returned an element that was appended later, but not the element of this earlier append.
-  return refutedBy(table, [before, firstReadBeyond(table, contents, slot[after] as number)]);
+  return refutationFromConflict(table, [
+    before,
+    firstReadBeyond(table, contents, slot[after] as number),
+  ]);
 }
 
 /** Returns the first read to complete among those that returned at least `slot` / 2 elements. */
-function firstReadBeyond(table: Table, { results }: Contents, slot: number): number {
+function firstReadBeyond(table: Table, { results }: CollectionIndex, slot: number): number {
   let first = NONE;
   for (const { ids, firstToReturn } of results) {
     if (2 * ids.length < slot) continue;
@@ -113,46 +122,46 @@ function firstReadBeyond(table: Table, { results }: Contents, slot: number): num
   return first;
 }
 
-interface Repeated {
+interface RepeatedElementsOptions {
   readonly table: Table;
-  readonly contents: Contents;
+  readonly contents: CollectionIndex;
   readonly final: Int32Array;
-  readonly longest: Result;
+  readonly longest: ReadResult;
   readonly budget: Budget;
 }
 
-function* decideRepeated(parts: Repeated): Generator<Slice, Decision> {
-  const { table, contents, final, longest, budget } = parts;
+function* decideRepeated(options: RepeatedElementsOptions): Generator<Slice, Decision> {
+  const { table, contents, final, longest, budget } = options;
   const { elements, elementOf, resultOf, results } = contents;
-  const wants = new Float64Array(table.size);
+  const expectedState = new Float64Array(table.size);
   for (let row = 0; row < table.size; row++) {
     const result = results[resultOf[row] as number];
-    if (result !== undefined) wants[row] = result.ids.length;
+    if (result !== undefined) expectedState[row] = result.ids.length;
   }
-  const walked = yield* walkChain(
+  const walkResult = yield* walkChain(
     table,
     {
       classOf: elementOf,
       classes: elements,
       steps: final,
       stateAfter: Float64Array.from({ length: final.length + 1 }, (_, length) => length),
-      wants,
+      expectedState,
     },
     budget,
   );
-  switch (walked.type) {
+  switch (walkResult.type) {
     case 'order':
-      return { type: 'linearizable', order: walked.order };
+      return { type: 'linearizable', order: walkResult.order };
     case 'late':
-      return gaveUp('time');
+      return unknownDecision('time');
     case 'stuck': {
       // The steps come from the longest read, so the refuted prefix must include its completion.
       const known =
         longest.firstToReturn === NONE ? 0 : (table.return[longest.firstToReturn] as number);
-      const byRank = Math.max(walked.rank, known);
+      const byRank = Math.max(walkResult.rank, known);
       return { type: 'not-linearizable', byRank, conflict: undefined };
     }
     default:
-      return assertNever(walked);
+      return assertNever(walkResult);
   }
 }

@@ -6,14 +6,14 @@ import type { Decision, Engine } from './decision.ts';
 import { MinimumHeap } from './minimum-heap.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
-import { findSessions, overlapOf, type Sessions } from './sessions.ts';
+import { findSessions, findSessionOverlap, type LockSessions } from './sessions.ts';
 
 /**
  * Decides lock histories. It supports every history of a lock without owners (`mutex`). For locks
  * with owners (`reentrant-mutex`, `fenced-lock`), a crashed operation must be the last of its
  * process, which holds in every recorded history.
  */
-export const lock: Engine = {
+export const lockEngine: Engine = {
   name: 'lock',
   prepare(table: Table, model: Model) {
     const { structure } = model;
@@ -25,14 +25,14 @@ export const lock: Engine = {
   },
 };
 
-const BYTES_PER_ROW = 48;
+const MEMORY_BYTES_PER_ROW = 48;
 
-function unknownIn(reason: 'memory' | 'time', provenRank: number): Decision {
+function unknownDecision(reason: 'memory' | 'time', provenRank: number): Decision {
   return { type: 'unknown', reason, provenRank };
 }
 
 /** The acquires (or the releases) that were invoked but are not linearized yet. */
-class Candidates {
+class PendingOperations {
   readonly #table: Table;
   /** The ranks at which the completed operations return. */
   readonly #returns: MinimumHeap;
@@ -83,17 +83,17 @@ class Candidates {
  */
 function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> {
   const { columns, events, size } = table;
-  if (size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownIn('memory', 0);
+  if (size * MEMORY_BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory', 0);
   const release = columns.functions.indexOf('release');
-  const acquires = new Candidates(table);
-  const releases = new Candidates(table);
+  const acquires = new PendingOperations(table);
+  const releases = new PendingOperations(table);
   const isPlaced = new Uint8Array(size);
   const order = new Int32Array(size);
   let length = 0;
   let isHeld = false;
   for (let rank = 0; rank < events.length; rank++) {
     if ((rank & 0xffff) === 0xffff) {
-      if (budget.now() >= budget.deadlineNs) return unknownIn('time', rank);
+      if (budget.now() >= budget.deadlineNs) return unknownDecision('time', rank);
       yield 'running';
     }
     const event = events[rank] as number;
@@ -125,13 +125,14 @@ function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> 
 /** Decides locks with owners. `sessions.ts` has the proof. */
 function* decideSessions(
   table: Table,
-  sessions: Sessions,
+  sessions: LockSessions,
   budget: Budget,
 ): Generator<Slice, Decision> {
-  if (table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownIn('memory', 0);
+  if (table.size * MEMORY_BYTES_PER_ROW > budget.memoryBytesMax)
+    return unknownDecision('memory', 0);
   yield 'running';
   const { refutation, first, nextRow } = sessions;
-  overlapOf(table, sessions);
+  findSessionOverlap(table, sessions);
   if (refutation.found !== undefined) return refutation.found;
   const order = new Int32Array(table.size);
   let length = 0;

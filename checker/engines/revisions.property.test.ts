@@ -6,9 +6,9 @@ import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { NAMESPACE_FLAWS, namespaceKind } from '../testing/namespace.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { simulate } from '../testing/simulate.ts';
-import { historyOf, weaken } from '../testing/weaken.ts';
+import { counterexampleHistory, weaken } from '../testing/weaken.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const OPTIONS = { model: 'kubernetes', processes: 3, crashRate: 0.1 };
@@ -18,7 +18,7 @@ function isLegalBySearch(operations: readonly Operation[]): boolean {
 }
 
 test('histories of a correct Kubernetes store are accepted despite lost responses, and the witness replays', () => {
-  for (let seed = 1; seed <= runs(1_200); seed++) {
+  for (let seed = 1; seed <= scaleRuns(1_200); seed++) {
     const random = mulberry32(seed);
     const values = seed % 3 === 0 ? { values: 2 } : {};
     const operations = simulate({ ...OPTIONS, ...values, seed, operations: 50 }).flatMap((one) =>
@@ -33,7 +33,7 @@ test('histories of a correct Kubernetes store are accepted despite lost response
 
 test('on a buggy Kubernetes store, the revisions engine agrees with the general search and gives minimal counterexamples', () => {
   let refuted = 0;
-  for (let seed = 1; seed <= runs(600); seed++) {
+  for (let seed = 1; seed <= scaleRuns(600); seed++) {
     const random = mulberry32(seed);
     const flaw = NAMESPACE_FLAWS[seed % NAMESPACE_FLAWS.length];
     const kind = namespaceKind((name) => name === flaw && random() < 0.5);
@@ -43,14 +43,15 @@ test('on a buggy Kubernetes store, the revisions engine agrees with the general 
     if (verdict.valid !== false) continue;
     refuted++;
     const found = defined(verdict.counterexample, `a counterexample, seed ${seed}`);
-    expect(isLegalBySearch(historyOf(found, kubernetes)), `seed ${seed}`).toBe(false);
+    expect(isLegalBySearch(counterexampleHistory(found, kubernetes)), `seed ${seed}`).toBe(false);
     for (const { operation } of found.operations.filter(({ isWeak }) => !isWeak)) {
-      expect(isLegalBySearch(historyOf(found, kubernetes, operation.id)), `seed ${seed}`).toBe(
-        true,
-      );
+      expect(
+        isLegalBySearch(counterexampleHistory(found, kubernetes, operation.id)),
+        `seed ${seed}`,
+      ).toBe(true);
     }
   }
-  expect(refuted).toBeGreaterThan(runs(80));
+  expect(refuted).toBeGreaterThan(scaleRuns(80));
 });
 
 test('the revisions engine returns unknown for a long history when the deadline has passed', () => {

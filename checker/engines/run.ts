@@ -13,7 +13,7 @@ export type Step = Slice | 'refuted';
 const ROWS_PER_SLICE = 1 << 14;
 
 /** Runs a linear pass in slices. A pass over few rows never yields. */
-export function* inSlices(
+export function* runInSlices(
   size: number,
   pass: (from: number, to: number) => void,
 ): Generator<Slice, void> {
@@ -24,7 +24,7 @@ export function* inSlices(
 }
 
 /** Runs a generator to completion without pausing, and returns its result. */
-export function finish<T>(work: Generator<Step, T>): T {
+export function runToCompletion<T>(work: Generator<Step, T>): T {
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;

@@ -1,6 +1,6 @@
 import { NEVER, type Table } from '../history/table.ts';
 import { NONE, Numbering } from './numbering.ts';
-import { Refutation } from './queues/pairs.ts';
+import { BestRefutation } from './queues/pairs.ts';
 
 /*
  * Decides locks with owners in linear time, if every crashed operation is the last of its process.
@@ -34,8 +34,8 @@ import { Refutation } from './queues/pairs.ts';
  * invoked after the previous one returned. So every linearization point lies within its operation's
  * interval, and the points ascend.
  */
-export interface Sessions {
-  readonly refutation: Refutation;
+export interface LockSessions {
+  readonly refutation: BestRefutation;
   readonly isFenced: boolean;
   /**
    * The first acquire of each session (a period in which one process holds the lock).
@@ -43,7 +43,7 @@ export interface Sessions {
    */
   readonly first: Int32Array;
   /** For the first acquire of each session: the invocation rank of its final release, or NEVER. */
-  readonly mayEnd: Int32Array;
+  readonly releaseInvoke: Int32Array;
   /** The row of the next operation in the same session, or NONE for the last. */
   readonly nextRow: Int32Array;
 }
@@ -52,7 +52,7 @@ export interface Sessions {
  * Splits a lock history into sessions. Returns undefined if a process continues after a crash, has
  * overlapping operations, or has an id that is not a 32-bit integer.
  */
-export function findSessions(table: Table, isFenced: boolean): Sessions | undefined {
+export function findSessions(table: Table, isFenced: boolean): LockSessions | undefined {
   const { columns, size, invoke, return: returns } = table;
   const processes = numberProcesses(columns.process);
   if (processes === undefined) return undefined;
@@ -61,10 +61,10 @@ export function findSessions(table: Table, isFenced: boolean): Sessions | undefi
   const busyUntil = new Int32Array(processes.size);
   const firstOf = new Int32Array(processes.size);
   const lastOf = new Int32Array(processes.size);
-  const mayEnd = new Int32Array(size).fill(NEVER);
+  const releaseInvoke = new Int32Array(size).fill(NEVER);
   const nextRow = new Int32Array(size).fill(NONE);
   const first = new Int32Array(size);
-  const refutation = new Refutation();
+  const refutation = new BestRefutation();
   let count = 0;
   for (let row = 0; row < size; row++) {
     const process = processes.get(columns.process[row] as number);
@@ -87,14 +87,15 @@ export function findSessions(table: Table, isFenced: boolean): Sessions | undefi
     }
     lastOf[process] = row;
     depth[process] = isRelease ? before - 1 : before + 1;
-    if (isRelease && before === 1) mayEnd[firstOf[process] as number] = invoke[row] as number;
+    if (isRelease && before === 1)
+      releaseInvoke[firstOf[process] as number] = invoke[row] as number;
   }
-  return { refutation, isFenced, first: first.subarray(0, count), mayEnd, nextRow };
+  return { refutation, isFenced, first: first.subarray(0, count), releaseInvoke, nextRow };
 }
 
 /** Sorts the sessions, and reports the first two that overlap or whose tokens do not increase. */
-export function overlapOf(table: Table, sessions: Sessions): void {
-  const { first, mayEnd, refutation, isFenced } = sessions;
+export function findSessionOverlap(table: Table, sessions: LockSessions): void {
+  const { first, releaseInvoke, refutation, isFenced } = sessions;
   const { events, return: returns, columns } = table;
   const isFirst = new Uint8Array(table.size);
   for (const row of first) isFirst[row] = 1;
@@ -104,15 +105,15 @@ export function overlapOf(table: Table, sessions: Sessions): void {
   for (let rank = 0; rank < events.length; rank++) {
     const row = (events[rank] as number) >>> 1;
     if (isFirst[row] === 0 || returns[row] !== rank) continue;
-    const isHeld = last !== NONE && (mayEnd[last] as number) > rank;
-    const itsToken = isFenced ? Number(columns.values.value(columns.output[row] as number)) : 0;
-    if (isHeld || (isFenced && itsToken <= token)) {
+    const isHeld = last !== NONE && (releaseInvoke[last] as number) > rank;
+    const sessionToken = isFenced ? Number(columns.values.value(columns.output[row] as number)) : 0;
+    if (isHeld || (isFenced && sessionToken <= token)) {
       refutation.offer(rank, rowsOfProcesses(table, rank, row, last));
       return;
     }
     first[count++] = row;
     last = row;
-    token = itsToken;
+    token = sessionToken;
   }
 }
 

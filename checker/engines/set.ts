@@ -1,10 +1,17 @@
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
-import { contentsOf, type Contents, type Result } from './elements.ts';
+import { indexCollection, type CollectionIndex, type ReadResult } from './elements.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
-import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy, type Slots } from './wgl/slots.ts';
+import {
+  unknownDecision,
+  fitsMemoryBudget,
+  LEFT_OUT,
+  placeInSlots,
+  refutationFromConflict,
+  type Slots,
+} from './wgl/slots.ts';
 
 /** The number of result elements between two deadline checks: a few milliseconds of work. */
 const ELEMENTS_PER_SLICE = 1 << 19;
@@ -29,7 +36,7 @@ const ELEMENTS_PER_SLICE = 1 << 19;
  *   flexible, or omitted if it crashed.
  * - Crashed adds of an element that no read returned can be omitted.
  */
-export const set: Engine = {
+export const setEngine: Engine = {
   name: 'set',
   prepare: (table, model) =>
     model.structure === 'set' ? (budget) => decide(table, budget) : undefined,
@@ -40,7 +47,7 @@ function returnOf(table: Table, row: number): number {
 }
 
 /** The distinct read results, ordered so that each contains the previous one. */
-interface Chain {
+interface SubsetChain {
   /** The level (position in the chain) of the largest result, called m in the proof above. */
   readonly last: number;
   /** The level of the first result that contains each element, or NONE. */
@@ -52,15 +59,15 @@ interface Chain {
 }
 
 function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
-  if (!hasRoom(table, budget)) return gaveUp('memory');
-  const contents = contentsOf(table, 'add');
-  const chain = yield* chainOf(table, contents, budget);
-  if (chain === undefined) return gaveUp('time');
-  if ('conflict' in chain) return refutedBy(table, chain.conflict);
-  const slots = slotsOf(table, contents, chain);
+  if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
+  const contents = indexCollection(table, 'add');
+  const chain = yield* buildSubsetChain(table, contents, budget);
+  if (chain === undefined) return unknownDecision('time');
+  if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
+  const slots = assignSlots(table, contents, chain);
   const placed = placeInSlots(table, slots);
   if (placed.type === 'order') return { type: 'linearizable', order: placed.order };
-  return refutedBy(table, conflictOf(placed.before, placed.after, contents, chain));
+  return refutationFromConflict(table, buildConflict(placed.before, placed.after, contents, chain));
 }
 
 /**
@@ -68,11 +75,11 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
  *
  * @returns the chain, or the reads that contradict it, or undefined if the deadline has passed
  */
-function* chainOf(
+function* buildSubsetChain(
   table: Table,
-  contents: Contents,
+  contents: CollectionIndex,
   budget: Budget,
-): Generator<Slice, Chain | { readonly conflict: readonly number[] } | undefined> {
+): Generator<Slice, SubsetChain | { readonly conflict: readonly number[] } | undefined> {
   const { elements, numberOf, results } = contents;
   const levelOf = new Int32Array(elements).fill(NONE);
   const levelOfResult = new Int32Array(results.length);
@@ -83,7 +90,7 @@ function* chainOf(
     .toSorted((a, b) => a.ids.length - b.ids.length);
   const firstRead: number[] = [NONE];
   let level = 0;
-  let before: Result | undefined;
+  let before: ReadResult | undefined;
   let work = 0;
   for (const result of bySize) {
     const { ids, number, firstToReturn } = result;
@@ -117,7 +124,7 @@ function* chainOf(
   return { last: level, levelOf, levelOfResult, firstRead };
 }
 
-function slotsOf(table: Table, contents: Contents, chain: Chain): Slots {
+function assignSlots(table: Table, contents: CollectionIndex, chain: SubsetChain): Slots {
   const { elementOf, firstPut, resultOf } = contents;
   const { last, levelOf, levelOfResult } = chain;
   const slot = new Int32Array(table.size).fill(LEFT_OUT);
@@ -150,11 +157,11 @@ function slotsOf(table: Table, contents: Contents, chain: Chain): Slots {
  * @param after - the operation invoked after that return. If it is an add, so were all other adds
  *   of its element.
  */
-function conflictOf(
+function buildConflict(
   before: number,
   after: number,
-  { elementOf, resultOf }: Contents,
-  { levelOf, firstRead }: Chain,
+  { elementOf, resultOf }: CollectionIndex,
+  { levelOf, firstRead }: SubsetChain,
 ): readonly number[] {
   const element = elementOf[after] as number;
   // The read misses an element that was read or acknowledged earlier.

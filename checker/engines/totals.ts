@@ -1,10 +1,10 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
-import { partsOf, type Part } from '../models/txn-kv.ts';
+import { parseSteps, type TxnStep } from '../models/txn-kv.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
 /** The invariants of a set of accounts between which transactions transfer money. */
-export interface Accounts {
+export interface AccountInvariants {
   /** The sum of all balances, which is constant once the accounts are opened. */
   readonly total: number;
   readonly count: number;
@@ -20,14 +20,16 @@ export interface Accounts {
  *
  * @returns undefined if an update is not a transfer, or if no transaction opens the accounts
  */
-export function accountsOf(operations: Iterable<Operation>): Accounts | undefined {
+export function inferAccountInvariants(
+  operations: Iterable<Operation>,
+): AccountInvariants | undefined {
   const balances = new Map<string, Set<Json>>();
   let opened: { readonly total: number; readonly count: number } | undefined;
   for (const operation of operations) {
-    const moved = movedBy(operation);
-    if (moved === undefined) continue;
-    if (moved === 'not-a-transfer') return undefined;
-    const { before, after, written } = moved;
+    const transfer = parseTransfer(operation);
+    if (transfer === undefined) continue;
+    if (transfer === 'not-a-transfer') return undefined;
+    const { before, after, written } = transfer;
     if (before === null) {
       // A second opening can succeed only if the first did not, so both must have the same total
       // and number of accounts.
@@ -36,8 +38,8 @@ export function accountsOf(operations: Iterable<Operation>): Accounts | undefine
     } else if (before !== after) return undefined;
     for (const { key, value } of written) {
       const account = canonicalJson(key);
-      const its = balances.get(account) ?? new Set();
-      balances.set(account, its.add(value));
+      const knownBalances = balances.get(account) ?? new Set();
+      balances.set(account, knownBalances.add(value));
     }
   }
   // An account that the opening omitted would be absent, so it could not take part in a transfer.
@@ -45,17 +47,17 @@ export function accountsOf(operations: Iterable<Operation>): Accounts | undefine
   return { ...opened, balances };
 }
 
-interface Moved {
+interface Transfer {
   /** The previous sum of the changed accounts, or null if they were all absent. */
   readonly before: number | null;
   readonly after: number;
-  readonly written: readonly Part[];
+  readonly written: readonly TxnStep[];
 }
 
 /** Interprets a transaction as a transfer. Returns undefined if it changes nothing. */
-function movedBy(operation: Operation): Moved | 'not-a-transfer' | undefined {
+function parseTransfer(operation: Operation): Transfer | 'not-a-transfer' | undefined {
   if (operation.outcome === 'ok' && !operation.applied) return undefined;
-  const parts = partsOf(operation);
+  const parts = parseSteps(operation);
   const written = parts.filter(({ kind }) => kind === 'write');
   if (parts.some(({ kind }) => kind === 'delete')) return 'not-a-transfer';
   if (written.length === 0) return undefined;
@@ -65,15 +67,15 @@ function movedBy(operation: Operation): Moved | 'not-a-transfer' | undefined {
   const changed = new Set(written.map(({ key }) => canonicalJson(key)));
   if (changed.size !== written.length) return 'not-a-transfer';
   const found = [...changed].map((key) => expected.get(key));
-  const after = sumOf(written.map(({ value }) => value));
-  const before = found.every((value) => value === null) ? null : sumOf(found);
+  const after = sumIntegers(written.map(({ value }) => value));
+  const before = found.every((value) => value === null) ? null : sumIntegers(found);
   return after === undefined || before === undefined
     ? 'not-a-transfer'
     : { before, after, written };
 }
 
 /** Returns the sum of the values, or undefined if one is not an integer. */
-export function sumOf(values: readonly (Json | undefined)[]): number | undefined {
+export function sumIntegers(values: readonly (Json | undefined)[]): number | undefined {
   let sum = 0;
   for (const value of values) {
     if (typeof value !== 'number' || !Number.isSafeInteger(value)) return undefined;
@@ -83,19 +85,19 @@ export function sumOf(values: readonly (Json | undefined)[]): number | undefined
 }
 
 /** An account invariant that a read-only transaction violates. */
-export type Finding =
+export type AccountViolation =
   /** The transaction read all accounts, and their sum differs from the total. */
   | { readonly type: 'total'; readonly sum: number | undefined }
   /** The transaction read a balance that no transaction writes to that account. */
   | { readonly type: 'balance'; readonly key: Json; readonly value: Json };
 
 /** Returns the account invariant that a completed transaction violates, if any. */
-export function findingOf(
+export function findAccountViolation(
   operation: Operation,
-  { total, count, balances }: Accounts,
-): Finding | undefined {
+  { total, count, balances }: AccountInvariants,
+): AccountViolation | undefined {
   if (operation.outcome !== 'ok' || !operation.applied) return undefined;
-  const parts = partsOf(operation);
+  const parts = parseSteps(operation);
   // A transaction that writes may also read its own writes.
   if (parts.some(({ kind }) => kind === 'write' || kind === 'delete')) return undefined;
   const seen = new Map<string, Json>();
@@ -105,13 +107,13 @@ export function findingOf(
   }
   const found = [...seen.values()];
   if (seen.size === count && found.some((value) => value !== null)) {
-    const sum = sumOf(found);
+    const sum = sumIntegers(found);
     if (sum !== total) return { type: 'total', sum };
   }
-  const strange = parts.find(
+  const unwritten = parts.find(
     ({ key, value }) => value !== null && balances.get(canonicalJson(key))?.has(value) === false,
   );
-  return strange && { type: 'balance', key: strange.key, value: strange.value };
+  return unwritten && { type: 'balance', key: unwritten.key, value: unwritten.value };
 }
 
 /**
@@ -124,20 +126,20 @@ export function findingOf(
  *
  * @returns the row of the read, or undefined if there is none or not all updates are transfers
  */
-export function brokenTotal(table: Table): readonly number[] | undefined {
-  const accounts = accountsOf(rowsOf(table));
+export function findWrongTotalRead(table: Table): readonly number[] | undefined {
+  const accounts = inferAccountInvariants(iterateOperations(table));
   if (accounts === undefined) return undefined;
   const cursor = new Cursor(table.columns);
   for (const event of table.events) {
     if ((event & 1) === 0) continue;
     const row = event >>> 1;
-    if (findingOf(cursor.at(row), accounts) !== undefined) return [row];
+    if (findAccountViolation(cursor.at(row), accounts) !== undefined) return [row];
   }
   return undefined;
 }
 
 /** Yields the operation of each row. The same object is reused for all rows. */
-function* rowsOf(table: Table): Generator<Operation> {
+function* iterateOperations(table: Table): Generator<Operation> {
   const cursor = new Cursor(table.columns);
   for (let row = 0; row < table.size; row++) yield cursor.at(row);
 }

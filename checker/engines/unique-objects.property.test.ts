@@ -4,38 +4,38 @@ import { pair, type HistoryEvent, type Json, type Operation } from '../history/h
 import { MODELS, verifyWitness } from '../index.ts';
 import type { Model } from '../models/model.ts';
 import { mulberry32 } from '../testing/generate.ts';
-import { runs } from '../testing/runs.ts';
-import { objectHistory, type ObjectKind } from '../testing/unique-objects.ts';
+import { scaleRuns } from '../testing/runs.ts';
+import { generateObjectHistory, type ObjectKind } from '../testing/unique-objects.ts';
 import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import { bag } from './queues/bag.ts';
+import { bagEngine } from './queues/bag.ts';
 import type { Decision, Engine } from './decision.ts';
-import { compile } from './wgl/problem.ts';
-import { Search } from './wgl/wgl.ts';
-import { lock } from './lock.ts';
-import { queue } from './queues/queue.ts';
-import { finish } from './run.ts';
-import { stack } from './queues/stack.ts';
+import { compileSearchProblem } from './wgl/problem.ts';
+import { WglSearch } from './wgl/wgl.ts';
+import { lockEngine } from './lock.ts';
+import { queueEngine } from './queues/queue.ts';
+import { runToCompletion } from './run.ts';
+import { stackEngine } from './queues/stack.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-const RUNS = runs(20_500);
-const LONGER_RUNS = runs(800);
+const RUNS = scaleRuns(20_500);
+const LONGER_RUNS = scaleRuns(800);
 /** The number of configurations after which the general search gives up. */
 const SEARCH_STEPS = 2_000;
 
 const CASES: readonly (readonly [ObjectKind, string, Engine])[] = [
-  ['queue', 'queue', queue],
-  ['bag', 'unordered-queue', bag],
-  ['stack', 'stack', stack],
-  ['mutex', 'mutex', lock],
-  ['reentrant-mutex', 'reentrant-mutex', lock],
-  ['fenced-lock', 'fenced-lock', lock],
+  ['queue', 'queue', queueEngine],
+  ['bag', 'unordered-queue', bagEngine],
+  ['stack', 'stack', stackEngine],
+  ['mutex', 'mutex', lockEngine],
+  ['reentrant-mutex', 'reentrant-mutex', lockEngine],
+  ['fenced-lock', 'fenced-lock', lockEngine],
 ];
 
 function decide(engine: Engine, table: Table, model: Model): Decision | undefined {
   const decision = engine.prepare(table, model)?.(UNLIMITED);
   if (decision === undefined) return undefined;
-  const decided = finish(decision);
+  const decided = runToCompletion(decision);
   return decided.type === 'unknown' && decided.reason === 'engine' ? undefined : decided;
 }
 
@@ -49,7 +49,7 @@ function isLinearizable(kind: ObjectKind, operations: readonly Operation[]): boo
     const isAlive = open.some((operation) => {
       if (open.some((other) => other.return < operation.invoke)) return false;
       const rest = open.filter((other) => other !== operation);
-      return after(kind, state, operation).some((next) => canFinish(next, rest));
+      return nextStates(kind, state, operation).some((next) => canFinish(next, rest));
     });
     if (!isAlive) dead.add(configuration);
     return isAlive;
@@ -58,7 +58,7 @@ function isLinearizable(kind: ObjectKind, operations: readonly Operation[]): boo
 }
 
 /** Returns every state that the operation can lead to. */
-function after(kind: ObjectKind, state: Json, operation: Operation): readonly Json[] {
+function nextStates(kind: ObjectKind, state: Json, operation: Operation): readonly Json[] {
   const { f, input, output, outcome, process } = operation;
   const elements = state as readonly Json[];
   const [first, second] = elements;
@@ -102,7 +102,7 @@ function smallHistory(kind: ObjectKind, seed: number): readonly Operation[] {
   const random = mulberry32(seed ^ 0x5eed);
   const pick = <T>(...choices: readonly T[]): T =>
     defined(choices[Math.floor(random() * choices.length)], 'a choice');
-  return objectHistory({
+  return generateObjectHistory({
     seed,
     kind,
     operations: pick(3, 5, 6, 7, 8),
@@ -116,7 +116,7 @@ function smallHistory(kind: ObjectKind, seed: number): readonly Operation[] {
 /** Generates a longer history with few processes, which the general search can still decide. */
 function longerHistory(kind: ObjectKind, seed: number): readonly Operation[] {
   const random = mulberry32(seed ^ 0x10e6);
-  return objectHistory({
+  return generateObjectHistory({
     seed: seed + 1_000_000,
     kind,
     operations: 12 + Math.floor(random() * 16),
@@ -129,7 +129,7 @@ function longerHistory(kind: ObjectKind, seed: number): readonly Operation[] {
 
 /** Decides with the general search. Returns undefined if the search takes too long. */
 function isLinearizableBySearch(table: Table, model: Model): boolean | undefined {
-  const result = new Search(compile(table, model)).advance(SEARCH_STEPS);
+  const result = new WglSearch(compileSearchProblem(table, model)).advance(SEARCH_STEPS);
   return result === undefined ? undefined : result.type === 'linearizable';
 }
 
@@ -142,11 +142,11 @@ function prefix(table: Table, rank: number): Table {
 }
 
 /** Returns whether a history is linearizable, or undefined if the oracle cannot decide it. */
-type Judge = (table: Table) => boolean | undefined;
+type Oracle = (table: Table) => boolean | undefined;
 
 /** Describes the first false claim of a decision. Returns undefined if all its claims are true. */
-function wrong(
-  judge: Judge,
+function findFalseClaim(
+  oracle: Oracle,
   model: Model,
   table: Table,
   decision: Decision,
@@ -165,13 +165,13 @@ function wrong(
   if (conflict !== undefined) {
     if (conflict.some((row) => !table.isCompleted(row)))
       return 'the conflict contains a crashed operation';
-    if (judge(weaken(table, new Set(conflict), model)) === true) {
+    if (oracle(weaken(table, new Set(conflict), model)) === true) {
       return `the conflict ${conflict.join(' ')} does not refute the history`;
     }
   }
   if (byRank === undefined) return undefined;
   if (((table.events[byRank] ?? 0) & 1) === 0) return 'the refuting event is not a completion';
-  return judge(prefix(table, byRank)) === true
+  return oracle(prefix(table, byRank)) === true
     ? `the prefix up to event ${byRank} is linearizable`
     : undefined;
 }
@@ -179,8 +179,8 @@ function wrong(
 /** Makes the outcome of every operation outside `strong` unknown. */
 function weaken(table: Table, strong: ReadonlySet<number>, model: Model): Table {
   const rows = Array.from({ length: table.size }, (_, row) => row);
-  const kept = rows.filter((row) => strong.has(row) || !model.isReadOnly(table.operation(row)));
-  return table.select(kept, (row) => !strong.has(row));
+  const included = rows.filter((row) => strong.has(row) || !model.isReadOnly(table.operation(row)));
+  return table.select(included, (row) => !strong.has(row));
 }
 
 describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
@@ -188,7 +188,7 @@ describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
 
   test('the engine agrees with brute force, and its witnesses, conflicts and failing prefixes are valid', () => {
     const seen = { valid: 0, invalid: 0, crashed: 0, undecided: 0 };
-    const judge: Judge = (table) => isLinearizable(kind, table.operations());
+    const oracle: Oracle = (table) => isLinearizable(kind, table.operations());
     for (let seed = 0; seed < RUNS; seed++) {
       const operations = smallHistory(kind, seed);
       const table = Table.of(operations);
@@ -200,8 +200,11 @@ describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
       const expected = isLinearizable(kind, operations);
       seen[expected ? 'valid' : 'invalid']++;
       if (operations.some(({ outcome }) => outcome === 'info')) seen.crashed++;
-      const text = wrong(judge, model, table, decision, expected);
-      expect(text, `seed ${seed}: ${JSON.stringify(operations.map(brief))}`).toBeUndefined();
+      const text = findFalseClaim(oracle, model, table, decision, expected);
+      expect(
+        text,
+        `seed ${seed}: ${JSON.stringify(operations.map(summarizeOperation))}`,
+      ).toBeUndefined();
     }
     expect(seen.valid).toBeGreaterThan(RUNS / 5);
     expect(seen.invalid).toBeGreaterThan(RUNS / 8);
@@ -211,19 +214,22 @@ describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
 
   test('the engine agrees with the general search on longer histories', () => {
     const seen = { valid: 0, invalid: 0, tooLong: 0 };
-    const judge: Judge = (table) => isLinearizableBySearch(table, model);
+    const oracle: Oracle = (table) => isLinearizableBySearch(table, model);
     for (let seed = 0; seed < LONGER_RUNS; seed++) {
       const operations = longerHistory(kind, seed);
       const table = Table.of(operations);
       const decision = decide(engine, table, model);
-      const expected = judge(table);
+      const expected = oracle(table);
       if (decision === undefined || expected === undefined) {
         seen.tooLong++;
         continue;
       }
       seen[expected ? 'valid' : 'invalid']++;
-      const text = wrong(judge, model, table, decision, expected);
-      expect(text, `seed ${seed}: ${JSON.stringify(operations.map(brief))}`).toBeUndefined();
+      const text = findFalseClaim(oracle, model, table, decision, expected);
+      expect(
+        text,
+        `seed ${seed}: ${JSON.stringify(operations.map(summarizeOperation))}`,
+      ).toBeUndefined();
     }
     expect(seen.valid).toBeGreaterThan(LONGER_RUNS / 5);
     expect(seen.invalid).toBeGreaterThan(LONGER_RUNS / 5);
@@ -249,7 +255,7 @@ test('one crashed dequeue cannot account for two missing values', () => {
   const typeOf = (some: readonly Omit<HistoryEvent, 'index'>[]): string | undefined => {
     const paired = pair(some.map((event, index) => ({ ...event, index })));
     if (!paired.ok) throw new Error(paired.error.message);
-    return decide(queue, Table.of(paired.history.operations), model)?.type;
+    return decide(queueEngine, Table.of(paired.history.operations), model)?.type;
   };
   expect(typeOf(events)).toBe('not-linearizable');
   // One crashed dequeue is enough if only one value is missing.
@@ -259,6 +265,6 @@ test('one crashed dequeue cannot account for two missing values', () => {
   expect(typeOf(events.filter(({ process }) => process !== 2))).toBe('not-linearizable');
 });
 
-function brief({ id, process, f, input, output, return: end }: Operation): Json {
+function summarizeOperation({ id, process, f, input, output, return: end }: Operation): Json {
   return [id, end === Infinity ? 'info' : end, process, f, input, output];
 }

@@ -5,11 +5,11 @@ import { NO_VALUE, type Overwrites } from './wgl/problem.ts';
 /** The predecessor of a cluster whose writer is an unconditional write rather than a CAS. */
 export const ROOT = -2;
 /** The cluster number of a value that is never written. */
-export const NOBODY = -3;
+export const NEVER_WRITTEN = -3;
 /** The cluster number of an operation that the check ignores. */
-export const ANYWHERE = -4;
+export const IGNORED = -4;
 /** The cluster number of the initial value. */
-export const INITIAL = 0;
+export const INITIAL_CLUSTER = 0;
 
 /**
  * A history grouped into clusters. A cluster is one value with its writer and its reads. Cluster 0
@@ -25,7 +25,7 @@ export interface Clusters {
   readonly of: Int32Array;
   readonly isRead: Uint8Array;
   /** False if constraints were dropped, so that the clusters can only refute the history. */
-  readonly isWhole: boolean;
+  readonly isExact: boolean;
 }
 
 /**
@@ -43,35 +43,35 @@ export interface Clusters {
  * @param initial - the id of the initial value
  * @returns undefined if most values repeat, because few constraints would remain
  */
-export function clustersOf(
+export function buildClusters(
   table: Table,
   overwrites: Overwrites,
   initial: number,
 ): Clusters | undefined {
-  const writers = writersOf(overwrites, initial);
+  const writers = indexWriters(overwrites, initial);
   if (writers === undefined) return undefined;
   const { requires, isReadOnly } = overwrites;
   const { of, writer, count, map, isRepeated } = writers;
   const from = new Int32Array(count).fill(ROOT);
-  let isWhole = true;
+  let isExact = true;
   for (let row = 0; row < table.size; row++) {
     const required = requires[row] as number;
     const isRead = isReadOnly[row] === 1;
     // A crashed read returned nothing.
     if (isRead && !table.isCompleted(row)) continue;
-    let found = ANYWHERE;
+    let found = IGNORED;
     if (required !== NO_VALUE) {
       found = map.get(required);
-      if (found === NONE) found = NOBODY;
-      else if (isRepeated[found] === 1) found = ANYWHERE;
+      if (found === NONE) found = NEVER_WRITTEN;
+      else if (isRepeated[found] === 1) found = IGNORED;
     } else if (!isRead && overwrites.forbids[row] === NO_VALUE) {
       continue;
     }
-    if (found === ANYWHERE) isWhole = false;
+    if (found === IGNORED) isExact = false;
     if (isRead) of[row] = found;
-    else if (found !== ANYWHERE) from[of[row] as number] = found;
+    else if (found !== IGNORED) from[of[row] as number] = found;
   }
-  return { count, writer, from, of, isRead: isReadOnly, isWhole };
+  return { count, writer, from, of, isRead: isReadOnly, isExact };
 }
 
 interface Writers {
@@ -86,7 +86,7 @@ interface Writers {
 }
 
 /** Assigns a cluster to each mutation. Returns undefined if more than half repeat a value. */
-function writersOf(overwrites: Overwrites, initial: number): Writers | undefined {
+function indexWriters(overwrites: Overwrites, initial: number): Writers | undefined {
   const { produces, isReadOnly } = overwrites;
   const size = produces.length;
   // Reads and mutations are mixed at random, so subtracting is faster than branching.
@@ -95,7 +95,7 @@ function writersOf(overwrites: Overwrites, initial: number): Writers | undefined
   const map = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
   const writer = new Int32Array(mutations + 1);
   const isRepeated = new Uint8Array(mutations + 1);
-  const of = new Int32Array(size).fill(ANYWHERE);
+  const of = new Int32Array(size).fill(IGNORED);
   let count = 0;
   let repeated = 0;
   map.add(initial, count);

@@ -8,14 +8,14 @@ import type { Model } from '../models/model.ts';
 import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
-import { runs } from '../testing/runs.ts';
-import type { Decision, Refuted } from './decision.ts';
-import { compile } from './wgl/problem.ts';
-import { Search } from './wgl/wgl.ts';
-import { zones } from './zones.ts';
+import { scaleRuns } from '../testing/runs.ts';
+import type { Decision, NotLinearizable } from './decision.ts';
+import { compileSearchProblem } from './wgl/problem.ts';
+import { WglSearch } from './wgl/wgl.ts';
+import { zonesEngine } from './zones.ts';
 
 /** The number of random histories for each model. */
-const RUNS = runs(8_000);
+const RUNS = scaleRuns(8_000);
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const NAMES = ['register', 'cas-register', 'kv'] as const;
 type Name = (typeof NAMES)[number];
@@ -28,14 +28,14 @@ const KV_NAMES: ReadonlyMap<string, string> = new Map([
 const modelNamed = (name: Name): Model => defined(MODELS.get(name), 'a model');
 
 function decide(table: Table, model: Model): Decision | undefined {
-  const decision = zones.prepare(table, model)?.(UNLIMITED);
+  const decision = zonesEngine.prepare(table, model)?.(UNLIMITED);
   for (;;) {
     const step = decision?.next();
     if (step === undefined || step.done === true) return step?.value;
   }
 }
 
-interface Shape {
+interface HistoryShape {
   readonly name: Name;
   readonly seed: number;
   readonly operations: number;
@@ -44,7 +44,7 @@ interface Shape {
   readonly damages: number;
 }
 
-const shapes = (name: Name, least: number, most: number): fc.Arbitrary<Shape> =>
+const shapes = (name: Name, least: number, most: number): fc.Arbitrary<HistoryShape> =>
   fc.record({
     name: fc.constant(name),
     seed: fc.integer({ min: 0, max: 1_000_000_000 }),
@@ -55,7 +55,7 @@ const shapes = (name: Name, least: number, most: number): fc.Arbitrary<Shape> =>
   });
 
 /** Generates a history of a correct register with unique values, then corrupts some results. */
-function served(shape: Shape): readonly Operation[] {
+function simulateRegisterHistory(shape: HistoryShape): readonly Operation[] {
   const { name, seed, damages } = shape;
   const random = mulberry32(seed);
   const readRate = [0.2, 0.4, 0.6][Math.floor(random() * 3)] ?? 0.5;
@@ -66,10 +66,10 @@ function served(shape: Shape): readonly Operation[] {
     ...each,
     f: name === 'kv' ? (KV_NAMES.get(each.f) ?? each.f) : each.f,
   }));
-  return damaged(operations, damages, random);
+  return corruptResults(operations, damages, random);
 }
 
-function damaged(
+function corruptResults(
   operations: readonly Operation[],
   damages: number,
   random: () => number,
@@ -90,7 +90,12 @@ function damaged(
 }
 
 /** Generates an arbitrary history with unique values, without simulating a register. */
-function scattered({ name, seed, operations: count, crashRate }: Shape): readonly Operation[] {
+function generateArbitraryHistory({
+  name,
+  seed,
+  operations: count,
+  crashRate,
+}: HistoryShape): readonly Operation[] {
   const random = mulberry32(seed);
   const below = (bound: number): number => Math.floor(random() * bound);
   const [read, write] = name === 'kv' ? ['get', 'put'] : ['read', 'write'];
@@ -142,7 +147,7 @@ function written({ f, input }: Operation): Json {
 /**
  * Returns the prefix up to an event. Later completions are pending, and pending reads are dropped.
  */
-function upTo(operations: readonly Operation[], end: number): readonly Operation[] {
+function takePrefix(operations: readonly Operation[], end: number): readonly Operation[] {
   return operations
     .filter((each) => each.invoke <= end && (each.return <= end || !isRead(each)))
     .map((each) =>
@@ -150,7 +155,7 @@ function upTo(operations: readonly Operation[], end: number): readonly Operation
     );
 }
 
-interface Examined {
+interface Verification {
   readonly isLinearizable: boolean;
   /** The number of operations in the conflict. */
   readonly conflict: number;
@@ -158,11 +163,11 @@ interface Examined {
 }
 
 /** Checks a decision and its proof by brute force. */
-function examine(operations: readonly Operation[], model: Model): Examined {
+function verifyDecision(operations: readonly Operation[], model: Model): Verification {
   const table = Table.of(operations);
   const decision = decide(table, model);
   const isLinearizable = isLinearizableByBruteForce(operations);
-  const result = (mistake: string | undefined, conflict = 0): Examined => ({
+  const result = (mistake: string | undefined, conflict = 0): Verification => ({
     isLinearizable,
     conflict,
     mistake,
@@ -176,22 +181,22 @@ function examine(operations: readonly Operation[], model: Model): Examined {
   }
   if (isLinearizable) return result('the engine rejected a linearizable history');
   const conflict = decision.conflict ?? [];
-  return result(refutationMistake(operations, model, decision), conflict.length);
+  return result(findRefutationError(operations, model, decision), conflict.length);
 }
 
-function refutationMistake(
+function findRefutationError(
   operations: readonly Operation[],
   model: Model,
-  refuted: Refuted,
+  refuted: NotLinearizable,
 ): string | undefined {
   const table = Table.of(operations);
   const byRank = defined(refuted.byRank, 'a completion');
   const row = (table.events[byRank] as number) >>> 1;
   const { return: end } = table.operation(row);
   if (table.return[row] !== byRank) return 'the refuting event is not a completion';
-  if (isLinearizableByBruteForce(upTo(operations, end)))
+  if (isLinearizableByBruteForce(takePrefix(operations, end)))
     return 'the refuted prefix is linearizable';
-  const before = upTo(operations, end - 1);
+  const before = takePrefix(operations, end - 1);
   if (!isLinearizableByBruteForce(before)) return 'a shorter prefix is already non-linearizable';
   const order = defined(refuted.orderBefore, 'the order of the longest linearizable prefix')();
   const problem = verifyWitness(
@@ -205,7 +210,7 @@ function refutationMistake(
     return 'the conflict is missing or has more than 4 operations';
   if (conflict.some((each) => (table.return[each] as number) > byRank))
     return 'the conflict extends beyond the refuted prefix';
-  return isLinearizableByBruteForce(weakened(table, conflict).operations())
+  return isLinearizableByBruteForce(weakenOthers(table, conflict).operations())
     ? 'the conflict does not refute the history'
     : undefined;
 }
@@ -213,7 +218,7 @@ function refutationMistake(
 /**
  * Makes all outcomes outside `strong` unknown: mutations become optional, and reads are dropped.
  */
-function weakened(table: Table, strong: readonly number[]): Table {
+function weakenOthers(table: Table, strong: readonly number[]): Table {
   const rows = Array.from({ length: table.size }, (_, row) => row);
   return table.select(
     rows.filter((row) => strong.includes(row) || !isRead(table.operation(row))),
@@ -227,9 +232,11 @@ describe.each(NAMES)('the zones engine on %s histories', (name) => {
   test('the zones engine agrees with brute force and gives a valid proof', () => {
     const seen = { valid: 0, invalid: 0, crashed: 0, cas: 0, byZones: 0 };
     fc.assert(
-      fc.property(shapes(name, 3, 8), fc.boolean(), (shape, isServed) => {
-        const operations = isServed ? served(shape) : scattered(shape);
-        const result = examine(operations, model);
+      fc.property(shapes(name, 3, 8), fc.boolean(), (shape, isSimulated) => {
+        const operations = isSimulated
+          ? simulateRegisterHistory(shape)
+          : generateArbitraryHistory(shape);
+        const result = verifyDecision(operations, model);
         expect(result.mistake).toBeUndefined();
         seen[result.isLinearizable ? 'valid' : 'invalid']++;
         if (result.conflict > 2) seen.byZones++;
@@ -250,9 +257,9 @@ describe.each(NAMES)('the zones engine on %s histories', (name) => {
     fc.assert(
       fc.property(shapes(name, 20, 140), (shape) => {
         const damages = Math.max(0, shape.damages - 1);
-        const table = Table.of(served({ ...shape, damages }));
+        const table = Table.of(simulateRegisterHistory({ ...shape, damages }));
         const decision = defined(decide(table, model), 'the decision of the zones engine');
-        expect(longMistake(table, model, decision)).toBeUndefined();
+        expect(findErrorBySearch(table, model, decision)).toBeUndefined();
         seen[decision.type === 'linearizable' ? 'valid' : 'invalid']++;
       }),
       { numRuns: 1_000 },
@@ -272,7 +279,7 @@ test.each(['cas-register', 'kv'] as const)(
         const result = pair(generateHistory(options));
         if (!result.ok) throw new Error(result.error.message);
         const random = mulberry32(shape.seed);
-        const operations = damaged(result.history.operations, shape.damages, random);
+        const operations = corruptResults(result.history.operations, shape.damages, random);
         const table = Table.of(operations);
         const decision = decide(table, model);
         const isPart = decision?.type === 'not-linearizable' && !decision.orderBefore;
@@ -280,8 +287,8 @@ test.each(['cas-register', 'kv'] as const)(
           decision === undefined
             ? undefined
             : isPart
-              ? partialMistake(operations, decision)
-              : examine(operations, model).mistake;
+              ? findRelaxedRefutationError(operations, decision)
+              : verifyDecision(operations, model).mistake;
         expect(mistake).toBeUndefined();
         if (decision !== undefined) seen[isPart ? 'refuted' : 'whole']++;
         else seen[isLinearizableByBruteForce(operations) ? 'left' : 'missed']++;
@@ -296,24 +303,27 @@ test.each(['cas-register', 'kv'] as const)(
   },
 );
 
-function partialMistake(operations: readonly Operation[], refuted: Refuted): string | undefined {
+function findRelaxedRefutationError(
+  operations: readonly Operation[],
+  refuted: NotLinearizable,
+): string | undefined {
   const table = Table.of(operations);
   const { byRank = 0, conflict } = refuted;
   const { return: end } = table.operation((table.events[byRank] as number) >>> 1);
-  if (isLinearizableByBruteForce(upTo(operations, end)))
+  if (isLinearizableByBruteForce(takePrefix(operations, end)))
     return 'the refuted prefix is linearizable';
   if (conflict === undefined) return undefined;
   if (conflict.some((each) => (table.return[each] as number) > byRank))
     return 'the conflict extends beyond the refuted prefix';
-  return isLinearizableByBruteForce(weakened(table, conflict).operations())
+  return isLinearizableByBruteForce(weakenOthers(table, conflict).operations())
     ? 'the conflict does not refute the history'
     : undefined;
 }
 
 /** Checks a decision against the general search, and describes the error if there is one. */
-function longMistake(table: Table, model: Model, decision: Decision): string | undefined {
+function findErrorBySearch(table: Table, model: Model, decision: Decision): string | undefined {
   const isLinearizable = (part: Table): boolean =>
-    new Search(compile(part, model)).advance(Infinity)?.type === 'linearizable';
+    new WglSearch(compileSearchProblem(part, model)).advance(Infinity)?.type === 'linearizable';
   if (decision.type === 'unknown') return 'the engine did not decide the history';
   if (isLinearizable(table) !== (decision.type === 'linearizable'))
     return 'the verdict differs from that of the general search';
@@ -321,7 +331,7 @@ function longMistake(table: Table, model: Model, decision: Decision): string | u
     const ids = decision.order.map((row) => table.id(row));
     return verifyWitness(table, model, ids);
   }
-  return isLinearizable(weakened(table, decision.conflict ?? []))
+  return isLinearizable(weakenOthers(table, decision.conflict ?? []))
     ? 'the conflict does not refute the history'
     : undefined;
 }

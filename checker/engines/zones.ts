@@ -1,12 +1,18 @@
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import type { Decision, Engine, Refuted } from './decision.ts';
-import { overwritesOf, type Overwrites } from './wgl/problem.ts';
+import type { Decision, Engine, NotLinearizable } from './decision.ts';
+import { collectOverwrites, type Overwrites } from './wgl/problem.ts';
 import type { Slice } from './run.ts';
-import { gaveUp, yieldDecision } from './wgl/slots.ts';
-import { findUnexplained } from './wgl/visits.ts';
+import { unknownDecision, yieldDecision } from './wgl/slots.ts';
+import { findWriteShortage } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
-import { clustersOf, INITIAL, NOBODY, ROOT, type Clusters } from './zones-clusters.ts';
+import {
+  buildClusters,
+  INITIAL_CLUSTER,
+  NEVER_WRITTEN,
+  ROOT,
+  type Clusters,
+} from './zones-clusters.ts';
 
 /** Marks a cluster while a CAS chain is followed backwards, to detect cycles. */
 const VISITED = -2;
@@ -23,16 +29,16 @@ const EVENTS_PER_SLICE = 100_000;
  * other histories: if the remaining operations are illegal on their own, or if there are too few
  * writes to explain the observed values.
  */
-export const zones: Engine = {
+export const zonesEngine: Engine = {
   name: 'zones',
   prepare(table, model) {
-    const overwrites = overwritesOf(table, model);
+    const overwrites = collectOverwrites(table, model);
     if (overwrites === undefined) return undefined;
     const initial = table.columns.values.id(model.initial);
-    const clusters = clustersOf(table, overwrites, initial);
-    if (clusters?.isWhole === true) return (budget) => decide(table, clusters, budget);
+    const clusters = buildClusters(table, overwrites, initial);
+    if (clusters?.isExact === true) return (budget) => decide(table, clusters, budget);
     const found =
-      (clusters && refuteInPart(table, clusters)) ?? refuteByVisits(table, overwrites, initial);
+      (clusters && refuteRelaxed(table, clusters)) ?? refuteByVisits(table, overwrites, initial);
     return found && (() => yieldDecision(found));
   },
 };
@@ -41,8 +47,8 @@ export const zones: Engine = {
  * Refutes a history from which constraints were dropped. The dropped constraints might refute it
  * earlier, so the reported prefix need not be the shortest.
  */
-function refuteInPart(table: Table, clusters: Clusters): Refuted | undefined {
-  const pass = new Pass(table, clusters);
+function refuteRelaxed(table: Table, clusters: Clusters): NotLinearizable | undefined {
+  const pass = new ZonePass(table, clusters);
   const conflict = pass.advance(table.events.length);
   if (conflict === undefined) return undefined;
   return { type: 'not-linearizable', byRank: pass.rank, conflict };
@@ -52,23 +58,23 @@ function refuteByVisits(
   table: Table,
   overwrites: Overwrites,
   initial: number,
-): Refuted | undefined {
-  const unexplained = findUnexplained(table, overwrites, initial);
+): NotLinearizable | undefined {
+  const unexplained = findWriteShortage(table, overwrites, initial);
   if (unexplained === undefined) return undefined;
   const { rank, conflict } = unexplained;
   return { type: 'not-linearizable', byRank: rank, conflict };
 }
 
 function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Slice, Decision> {
-  const pass = new Pass(table, clusters);
+  const pass = new ZonePass(table, clusters);
   const events = table.events.length;
-  if (pass.bytes > budget.memoryBytesMax) return gaveUp('memory');
+  if (pass.bytes > budget.memoryBytesMax) return unknownDecision('memory');
   while (pass.rank < events) {
     const conflict = pass.advance(Math.min(events, pass.rank + EVENTS_PER_SLICE));
     if (conflict !== undefined) {
       const byRank = pass.rank;
       const orderBefore = (): Int32Array => {
-        const again = new Pass(table, clusters);
+        const again = new ZonePass(table, clusters);
         again.advance(byRank);
         return again.order();
       };
@@ -133,7 +139,7 @@ function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Sl
  * those that extended an `end`. If all other outcomes were unknown, the same clusters would be
  * needed, with the same writers, so the same rules would refute the history.
  */
-class Pass {
+class ZonePass {
   readonly #table: Table;
   readonly #clusters: Clusters;
   /** The rank of the next event to handle or, after a conflict, of the conflicting completion. */
@@ -154,7 +160,7 @@ class Pass {
   readonly #end: Int32Array;
   readonly #endBy: Int32Array;
   readonly #coveredBy: Int32Array;
-  readonly #unseen: Int32Array;
+  readonly #firstUnexamined: Int32Array;
 
   constructor(table: Table, clusters: Clusters) {
     const { count } = clusters;
@@ -169,8 +175,13 @@ class Pass {
     this.#end = new Int32Array(count);
     this.#endBy = new Int32Array(count);
     this.#coveredBy = new Int32Array(count).fill(NONE);
-    this.#unseen = new Int32Array(count);
-    this.#chain[INITIAL] = this.#newChain({ root: INITIAL, begin: -1, end: -1, by: NONE });
+    this.#firstUnexamined = new Int32Array(count);
+    this.#chain[INITIAL_CLUSTER] = this.#newChain({
+      root: INITIAL_CLUSTER,
+      begin: -1,
+      end: -1,
+      by: NONE,
+    });
   }
 
   /** The memory use in bytes, including the arrays that `order` allocates. */
@@ -197,20 +208,20 @@ class Pass {
       const row = event >>> 1;
       const cluster = of[row] as number;
       if (cluster < 0) {
-        if (cluster === NOBODY) return [row];
+        if (cluster === NEVER_WRITTEN) return [row];
         continue;
       }
       let conflict: readonly number[] | undefined;
       if (chain[cluster] === NONE) {
-        conflict = this.#need(cluster, row);
+        conflict = this.#markNeeded(cluster, row);
       } else {
-        const begun = invoke[row] as number;
+        const invoked = invoke[row] as number;
         const after = next[cluster] as number;
         if (after !== NONE) {
-          const over = this.#neededBy[after] as number;
-          if ((returns[over] as number) < begun) return sortUniqueRows(over, row);
+          const overwriter = this.#neededBy[after] as number;
+          if ((returns[overwriter] as number) < invoked) return sortUniqueRows(overwriter, row);
         }
-        conflict = this.#grow(chain[cluster] as number, begun, row);
+        conflict = this.#extendZone(chain[cluster] as number, invoked, row);
       }
       if (conflict !== undefined) return conflict;
       if (isRead[row] === 1) reads[cluster] = (reads[cluster] as number) + 1;
@@ -220,16 +231,16 @@ class Pass {
   }
 
   /** Handles the first completed operation that proves that a value was written. */
-  #need(cluster: number, row: number): readonly number[] | undefined {
+  #markNeeded(cluster: number, row: number): readonly number[] | undefined {
     const { writer, from } = this.#clusters;
     const { invoke } = this.#table;
     let end = invoke[row] as number;
     let at = cluster;
     let chain: number;
     for (;;) {
-      const begun = invoke[writer[at] as number] as number;
-      if (begun > this.rank) return [row];
-      if (begun > end) end = begun;
+      const invoked = invoke[writer[at] as number] as number;
+      if (invoked > this.rank) return [row];
+      if (invoked > end) end = invoked;
       this.#chain[at] = VISITED;
       this.#neededBy[at] = row;
       const before = from[at] as number;
@@ -237,7 +248,7 @@ class Pass {
         chain = this.#newChain({ root: at, begin: this.rank, end, by: row });
         break;
       }
-      if (before === NOBODY || this.#chain[before] === VISITED) return [row];
+      if (before === NEVER_WRITTEN || this.#chain[before] === VISITED) return [row];
       const rival = this.#next[before] as number;
       if (rival !== NONE) return sortUniqueRows(this.#neededBy[rival] as number, row);
       this.#next[before] = at;
@@ -249,20 +260,20 @@ class Pass {
     }
     for (let each = cluster; each !== at; each = from[each] as number) this.#chain[each] = chain;
     this.#chain[at] = chain;
-    return this.#grow(chain, end, row);
+    return this.#extendZone(chain, end, row);
   }
 
-  #newChain(parts: { root: number; begin: number; end: number; by: number }): number {
+  #newChain(options: { root: number; begin: number; end: number; by: number }): number {
     const chain = this.#chains++;
-    this.#root[chain] = parts.root;
-    this.#begin[chain] = parts.begin;
-    this.#end[chain] = parts.end;
-    this.#endBy[chain] = parts.by;
-    this.#unseen[chain] = chain + 1;
+    this.#root[chain] = options.root;
+    this.#begin[chain] = options.begin;
+    this.#end[chain] = options.end;
+    this.#endBy[chain] = options.by;
+    this.#firstUnexamined[chain] = chain + 1;
     return chain;
   }
 
-  #grow(chain: number, end: number, row: number): readonly number[] | undefined {
+  #extendZone(chain: number, end: number, row: number): readonly number[] | undefined {
     if (end <= (this.#end[chain] as number)) return undefined;
     this.#end[chain] = end;
     this.#endBy[chain] = row;
@@ -272,12 +283,12 @@ class Pass {
     }
     const begin = this.#begin[chain] as number;
     if (end < begin) return undefined;
-    let other = this.#unseen[chain] as number;
+    let other = this.#firstUnexamined[chain] as number;
     for (; other < this.#chains && (this.#begin[other] as number) < end; other++) {
       if ((this.#end[other] as number) > begin) return this.#conflict(chain, other);
       this.#coveredBy[other] = chain;
     }
-    this.#unseen[chain] = other;
+    this.#firstUnexamined[chain] = other;
     return undefined;
   }
 
@@ -286,12 +297,12 @@ class Pass {
    * initial value begins before all events, which needs no proof.
    */
   #conflict(earlier: number, later: number): readonly number[] {
-    const begunBy = (chain: number): number =>
+    const firstNeededBy = (chain: number): number =>
       this.#neededBy[this.#root[chain] as number] as number;
-    const overlap = [this.#endBy[earlier] as number, begunBy(later)];
-    return earlier === INITIAL
+    const overlap = [this.#endBy[earlier] as number, firstNeededBy(later)];
+    return earlier === INITIAL_CLUSTER
       ? sortUniqueRows(...overlap)
-      : sortUniqueRows(...overlap, begunBy(earlier), this.#endBy[later] as number);
+      : sortUniqueRows(...overlap, firstNeededBy(earlier), this.#endBy[later] as number);
   }
 
   /** Returns a legal order of the operations completed before `rank` and the needed writes. */
@@ -310,24 +321,24 @@ class Pass {
     }
     const order = new Int32Array(size);
     // The position in the order of the next read of each cluster.
-    const place = new Int32Array(count);
+    const nextReadPosition = new Int32Array(count);
     let length = 0;
     for (let at = -1; at < rank; at++) {
-      const chain = at < 0 ? INITIAL : (chainAt[at] as number);
+      const chain = at < 0 ? INITIAL_CLUSTER : (chainAt[at] as number);
       if (chain === NONE) continue;
       let cluster = root[chain] as number;
       for (; cluster !== NONE; cluster = next[cluster] as number) {
-        if (cluster !== INITIAL) order[length++] = writer[cluster] as number;
-        place[cluster] = length;
+        if (cluster !== INITIAL_CLUSTER) order[length++] = writer[cluster] as number;
+        nextReadPosition[cluster] = length;
         length += reads[cluster] as number;
       }
     }
     for (let row = 0; row < size; row++) {
       if (isRead[row] === 0 || (returns[row] as number) >= rank) continue;
       const cluster = of[row] as number;
-      const at = place[cluster] as number;
+      const at = nextReadPosition[cluster] as number;
       order[at] = row;
-      place[cluster] = at + 1;
+      nextReadPosition[cluster] = at + 1;
     }
     return order.subarray(0, length);
   }

@@ -5,40 +5,42 @@ import { ColumnPairing } from '../history/column-pairing.ts';
 import { defined } from '../assert.ts';
 import { MODELS } from '../models/index.ts';
 import { Table } from '../history/table.ts';
-import { claimed } from '../testing/claims.ts';
-import { falsifiedHistory } from '../testing/falsified.ts';
-import { runs } from '../testing/runs.ts';
-import { staleSentence } from './sentence.ts';
+import { verifyExplanation } from '../testing/verify-explanation.ts';
+import { generateCorruptedEvents } from '../testing/corrupted-events.ts';
+import { scaleRuns } from '../testing/runs.ts';
+import { staleSentence } from './explanation.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
 /**
  * Verifies every explanation of a random history, throwing if one is false. Returns their forms.
  */
-function toldOf(name: string, seed: number): readonly string[] {
+function verifyExplanations(name: string, seed: number): readonly string[] {
   const model = defined(MODELS.get(name), 'a model');
-  const events = falsifiedHistory(name, seed);
+  const events = generateCorruptedEvents(name, seed);
   const pairing = new ColumnPairing(false);
   for (const event of events) expect(pairing.add(event)).toBeUndefined();
   const { columns } = pairing.finish();
   if (columns.size === 0 || findMalformed(columns, model) !== undefined) return [];
   const grouped = groupByKey(columns);
   const forms: string[] = [];
-  for (const [part, end] of grouped.starts.subarray(1).entries()) {
-    const table = new Table(sliceColumns(grouped.columns, grouped.starts[part] as number, end));
+  for (const [partition, end] of grouped.starts.subarray(1).entries()) {
+    const table = new Table(
+      sliceColumns(grouped.columns, grouped.starts[partition] as number, end),
+    );
     const verdict = checkKey(table, model, UNLIMITED);
     if (verdict.valid !== false) continue;
-    const its = events.filter(({ key }) => key === verdict.key);
+    const keyEvents = events.filter(({ key }) => key === verdict.key);
     const stale = verdict.staleReads.map((read) => staleSentence(read, table.columns));
-    for (const sentence of [verdict.sentence, ...stale]) {
-      forms.push(claimed(sentence, its));
+    for (const explanation of [verdict.sentence, ...stale]) {
+      forms.push(verifyExplanation(explanation, keyEvents));
     }
   }
   return forms;
 }
 
 // The explanations of the kubernetes model are tested next to its rules.
-const NAMES = [...MODELS.keys()].filter((name) => name !== 'kubernetes');
+const MODEL_NAMES = [...MODELS.keys()].filter((name) => name !== 'kubernetes');
 
 /** The forms of explanation that each model's histories must cover, by default the generic one. */
 const REQUIRED_FORMS: Readonly<Record<string, readonly string[]>> = {
@@ -54,14 +56,14 @@ const REQUIRED_FORMS: Readonly<Record<string, readonly string[]>> = {
   bank: ['wrong bank total'],
 };
 
-test.each(NAMES)('every explanation of a non-linearizable %s history is true', (name) => {
+test.each(MODEL_NAMES)('every explanation of a non-linearizable %s history is true', (name) => {
   // Explanations of etcd histories only list operations, and each history is slow to check.
   const histories = name === 'etcd' ? 200 : 4_000;
   const forms = new Set<string>();
   const wrong: string[] = [];
-  for (let seed = 1; seed <= runs(histories, 12); seed++) {
+  for (let seed = 1; seed <= scaleRuns(histories, 12); seed++) {
     try {
-      for (const form of toldOf(name, seed)) forms.add(form);
+      for (const form of verifyExplanations(name, seed)) forms.add(form);
     } catch (cause) {
       wrong.push(`seed ${seed}: ${String(cause)}`);
     }

@@ -1,13 +1,13 @@
-import type { Refuted } from '../engines/decision.ts';
+import type { NotLinearizable } from '../engines/decision.ts';
 import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget, Counterexample, Stuck } from '../verdict.ts';
 import { findCounterexample } from './counterexample.ts';
-import { Effort } from './effort.ts';
-import { sentenceOf } from './sentence.ts';
+import { WorkBudget } from './work-budget.ts';
+import { sentenceOf } from './explanation.ts';
 import { findStaleReads, type StaleRead } from './stale-read.ts';
-import { explainStuck } from './stuck.ts';
+import { locateFirstViolation } from './stuck.ts';
 
 /** The evidence that the history of an object is not linearizable. */
 export interface Evidence {
@@ -22,26 +22,27 @@ export function* collectEvidence(
   table: Table,
   model: Model,
   budget: Budget,
-  refuted: Refuted,
+  refuted: NotLinearizable,
 ): Generator<Slice, Evidence> {
   const staleReads = findStaleReads(table, model);
   yield 'running';
   const first = staleReads[0]?.read;
-  const proof = refuted.byRank ?? (first === undefined ? undefined : rankOf(table, first.id));
-  const stuck = yield* explainStuck(table, model, budget, { ...refuted, byRank: proof });
+  const proof =
+    refuted.byRank ?? (first === undefined ? undefined : completionRank(table, first.id));
+  const stuck = yield* locateFirstViolation(table, model, budget, { ...refuted, byRank: proof });
   // The prefix that ends with this completion has no legal order, so later events are irrelevant.
-  const byRank = rankOf(table, stuck.operation.id) ?? table.events.length - 1;
-  const effort = Effort.of(budget, table.size);
+  const byRank = completionRank(table, stuck.operation.id) ?? table.events.length - 1;
+  const effort = WorkBudget.of(budget, table.size);
   const stale = staleReads.find(({ read }) => read.id === stuck.operation.id);
   const wanted = model.overwrite?.(stuck.operation)?.requires;
   const known = { ...refuted, byRank, stale, wanted };
   const found = yield* findCounterexample(table, model, known, effort);
   yield 'running';
-  const explanation = sentenceOf(found?.whole, stuck, model, table);
+  const explanation = sentenceOf(found?.extended, stuck, model, table);
   return { stuck, counterexample: found?.counterexample, staleReads, sentence: explanation };
 }
 
-function rankOf(table: Table, id: number): number | undefined {
+function completionRank(table: Table, id: number): number | undefined {
   const row = table.rowOf(id);
   return row === undefined ? undefined : table.return[row];
 }

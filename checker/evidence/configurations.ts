@@ -1,6 +1,6 @@
 import { NONE } from '../engines/numbering.ts';
 import type { Json } from '../history/history.ts';
-import type { EffectStates } from './effect-states.ts';
+import type { StateGraph } from './state-graph.ts';
 
 /**
  * A point in a history at which the object has the same state in every possible execution. The
@@ -47,8 +47,8 @@ interface Configuration {
  * - *Crashed* mutations may be used without limit, which over-approximates the history.
  * - If two configurations have the same state and one subsumes the other, only the former is kept.
  */
-export class Configurations {
-  readonly #states: EffectStates;
+export class ConfigurationTracker {
+  readonly #states: StateGraph;
   /** The row of the pending operation for each bit, or undefined if the bit is free. */
   readonly #slots: (number | undefined)[] = [];
   /** Bit sets of the pending reads and the pending blind writes. */
@@ -59,7 +59,7 @@ export class Configurations {
   readonly #supply = new Map<number, number>();
   #all: readonly Configuration[] = [{ state: 0, placed: 0, open: 0 }];
 
-  constructor(states: EffectStates) {
+  constructor(states: StateGraph) {
     this.#states = states;
   }
 
@@ -72,8 +72,8 @@ export class Configurations {
     const bit = 1 << slot;
     if (isRead) {
       this.#reads |= bit;
-      this.#all = this.#all.map((each) => this.#served(each));
-    } else if (this.#states.isPlainWrite(row)) {
+      this.#all = this.#all.map((each) => this.#applyReads(each));
+    } else if (this.#states.isBlindWrite(row)) {
       this.#writes |= bit;
     }
     return true;
@@ -86,7 +86,7 @@ export class Configurations {
   }
 
   /** Assumes that any state is possible, and that any pending operation may have taken effect. */
-  forget(states: number): void {
+  resetToUnknown(states: number): void {
     let mutations = 0;
     for (const [slot, row] of this.#slots.entries()) if (row !== undefined) mutations |= 1 << slot;
     mutations &= ~this.#reads;
@@ -114,13 +114,13 @@ export class Configurations {
         const step = 1 << other;
         if (pending === undefined || ((placed | this.#reads) & step) !== 0) continue;
         const next = this.#states.step(state, pending);
-        if (next !== NONE) found.add(this.#changed(each, next, step));
+        if (next !== NONE) found.add(this.#applyMutation(each, next, step));
       }
       for (const crashed of this.#supply.values()) {
         const next = this.#states.step(state, crashed);
         if (next === NONE) continue;
-        const isWrite = this.#states.isPlainWrite(crashed);
-        found.add(this.#changed(each, next, 0, isWrite));
+        const isWrite = this.#states.isBlindWrite(crashed);
+        found.add(this.#applyMutation(each, next, 0, isWrite));
       }
     }
     this.#slots[slot] = undefined;
@@ -131,13 +131,13 @@ export class Configurations {
   }
 
   /** Returns the state if all configurations agree on it. */
-  agreed(): number | undefined {
+  agreedState(): number | undefined {
     const state = this.#all[0]?.state;
     return this.#all.every((each) => each.state === state) ? state : undefined;
   }
 
   /** Splits the pending operations into certainly unapplied ones and possibly applied writes. */
-  rest(): Pick<Cut, 'open' | 'maybe'> {
+  pendingOperations(): Pick<Cut, 'open' | 'maybe'> {
     const open: number[] = [];
     const maybe = [...this.#crashed];
     for (const [slot, row] of this.#slots.entries()) {
@@ -152,7 +152,7 @@ export class Configurations {
   }
 
   /** Returns the configuration after the mutation with this bit (0 for a crashed mutation). */
-  #changed(
+  #applyMutation(
     { placed, open }: Configuration,
     state: number,
     bit: number,
@@ -160,11 +160,11 @@ export class Configurations {
   ): Configuration {
     const done = placed | bit;
     const unseen = isWrite ? this.#writes & ~done : 0;
-    return this.#served({ state, placed: done, open: (open & ~bit) | unseen });
+    return this.#applyReads({ state, placed: done, open: (open & ~bit) | unseen });
   }
 
   /** Applies all pending reads that match the state. */
-  #served({ state, placed, open }: Configuration): Configuration {
+  #applyReads({ state, placed, open }: Configuration): Configuration {
     let served = placed;
     for (const [slot, row] of this.#slots.entries()) {
       const bit = 1 << slot;
@@ -190,14 +190,14 @@ class Antichain {
     if (others === undefined) {
       this.#byState.set(configuration.state, [configuration]);
     } else {
-      for (const other of others) if (this.#allows(other, configuration)) return;
+      for (const other of others) if (this.#subsumes(other, configuration)) return;
       others.push(configuration);
     }
     this.items.push(configuration);
   }
 
   /** Returns true if every continuation of `b` is also one of `a`. Both have the same state. */
-  #allows(a: Configuration, b: Configuration): boolean {
+  #subsumes(a: Configuration, b: Configuration): boolean {
     const isOpenToo = (b.open & ~a.open) === 0;
     const isPlacedToo = (b.placed & ~(a.placed | a.open)) === 0;
     // Only reads may have taken effect in `a` but not in `b`.

@@ -7,22 +7,22 @@ import type { Model } from '../models/model.ts';
 import { casRegister, register } from '../models/register.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { generateLagging } from '../testing/lagging.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
-import { historyOf, weaken } from '../testing/weaken.ts';
+import { counterexampleHistory, weaken } from '../testing/weaken.ts';
 import type { Counterexample } from '../verdict.ts';
-import { behindCut, overlappingCut } from './behind-cut.ts';
-import { EffectStates } from './effect-states.ts';
-import { Effort } from './effort.ts';
+import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
+import { StateGraph } from './state-graph.ts';
+import { WorkBudget } from './work-budget.ts';
 import { traceCuts } from './trace-cuts.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 /** The maximum number of operations for which brute force is feasible. */
 const BRUTE_FORCE_MAX = 9;
 
-function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
+function pairOperations(events: readonly HistoryEvent[]): readonly Operation[] {
   const paired = pair(events);
   if (!paired.ok) throw new Error(paired.error.message);
   return paired.history.operations;
@@ -44,10 +44,10 @@ function isLegal(operations: readonly Operation[], model: Model): boolean {
  */
 function expectMinimal(counterexample: Counterexample, model: Model): number {
   expect(counterexample.isMinimal).toBe(true);
-  expect(isLegal(historyOf(counterexample, model), model)).toBe(false);
+  expect(isLegal(counterexampleHistory(counterexample, model), model)).toBe(false);
   for (const { operation, isWeak } of counterexample.operations) {
     if (isWeak) continue;
-    expect(isLegal(historyOf(counterexample, model, operation.id), model)).toBe(true);
+    expect(isLegal(counterexampleHistory(counterexample, model, operation.id), model)).toBe(true);
   }
   return counterexample.operations.length;
 }
@@ -74,14 +74,21 @@ function isProofOf(
 /**
  * The models for which almost every order leads to a different state, so that searches are slow.
  */
-const HAS_MANY_STATES = ['append-list', 'queue', 'stack', 'multi-register', 'txn-kv', 'etcd'];
+const MODELS_WITH_MANY_STATES = [
+  'append-list',
+  'queue',
+  'stack',
+  'multi-register',
+  'txn-kv',
+  'etcd',
+];
 
-function optionsOf(model: string, seed: number): SimulateOptions {
+function randomOptions(model: string, seed: number): SimulateOptions {
   const random = mulberry32(seed);
   return {
     seed,
     model,
-    operations: 5 + Math.floor(random() * (HAS_MANY_STATES.includes(model) ? 7 : 25)),
+    operations: 5 + Math.floor(random() * (MODELS_WITH_MANY_STATES.includes(model) ? 7 : 25)),
     processes: 2 + Math.floor(random() * 3),
     crashRate: random() < 0.5 ? 0.1 : 0,
     ...(random() < 0.5 ? { values: 3 } : undefined),
@@ -91,18 +98,18 @@ function optionsOf(model: string, seed: number): SimulateOptions {
 }
 
 // Brute force cannot enumerate the hidden state of kubernetes. See revisions.property.test.ts.
-const TRIED = [...MODELS.values()].filter(({ name }) => name !== 'kubernetes');
+const TESTED_MODELS = [...MODELS.values()].filter(({ name }) => name !== 'kubernetes');
 
-describe.each(TRIED.map((model) => [model.name, model] as const))(
+describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
   'histories of %s',
   (name, model) => {
     test('every violation has a minimal counterexample that refutes the whole history', () => {
       let found = 0;
       let proofs = 0;
       let cut = 0;
-      for (let seed = 1; found < runs(60); seed++) {
+      for (let seed = 1; found < scaleRuns(60); seed++) {
         expect(seed, 'too few generated histories are invalid').toBeLessThan(2_000);
-        const operations = simulate({ ...optionsOf(name, seed), changes: 1 + (seed % 3) });
+        const operations = simulate({ ...randomOptions(name, seed), changes: 1 + (seed % 3) });
         const verdict = checkKey(operations, model, UNLIMITED);
         if (verdict.valid !== false) continue;
         found++;
@@ -119,7 +126,7 @@ describe.each(TRIED.map((model) => [model.name, model] as const))(
       let weakened = 0;
       for (let seed = 1; seed <= 100; seed++) {
         const random = mulberry32(seed);
-        const operations = simulate(optionsOf(name, seed));
+        const operations = simulate(randomOptions(name, seed));
         const rest = operations.flatMap((operation) => {
           if (operation.outcome === 'info' || random() < 0.6) return [operation];
           weakened++;
@@ -133,18 +140,18 @@ describe.each(TRIED.map((model) => [model.name, model] as const))(
     test('a linearizable history stays linearizable when a prefix with a unique final state is replaced by that state', () => {
       let cuts = 0;
       let overlapping = 0;
-      for (let seed = 1; seed <= runs(200); seed++) {
-        const table = Table.of(simulate(optionsOf(name, seed)));
+      for (let seed = 1; seed <= scaleRuns(200); seed++) {
+        const table = Table.of(simulate(randomOptions(name, seed)));
         const random = mulberry32(seed);
         const last = Math.floor(table.events.length * random());
         const first = seed % 2 === 0 ? 0 : Math.floor(last * random());
-        const effort = Effort.of(UNLIMITED, 1e6);
-        const states = new EffectStates(table, model);
-        for (const found of drained(traceCuts(table, states, { first, last }, effort))) {
-          for (const begin of [behindCut, overlappingCut]) {
+        const effort = WorkBudget.of(UNLIMITED, 1e6);
+        const states = new StateGraph(table, model);
+        for (const found of runToEnd(traceCuts(table, states, { first, last }, effort))) {
+          for (const begin of [suffixAfterCut, suffixWithOverlappingWrite]) {
             const rest = begin(found, table, model, table.events.length - 1);
             if (rest === undefined) continue;
-            if (begin === behindCut) cuts++;
+            if (begin === suffixAfterCut) cuts++;
             else overlapping++;
             const operations = rest.table
               .operations()
@@ -156,14 +163,16 @@ describe.each(TRIED.map((model) => [model.name, model] as const))(
         }
       }
       // One operation cannot summarize a state that takes several operations to reach.
-      expect(cuts).toBeGreaterThan(HAS_NO_SUM.includes(name) ? runs(5) : runs(40));
+      expect(cuts).toBeGreaterThan(
+        MODELS_WITH_GROWING_STATE.includes(name) ? scaleRuns(5) : scaleRuns(40),
+      );
       expect(overlapping).toBeGreaterThan(model.assign === undefined ? -1 : 5);
     });
   },
 );
 
 /** The models whose state grows, so that a single operation can rarely produce it. */
-const HAS_NO_SUM = [
+const MODELS_WITH_GROWING_STATE = [
   'unique-ids',
   'counter',
   'grow-counter',
@@ -175,7 +184,7 @@ const HAS_NO_SUM = [
   'multi-register',
 ];
 
-function drained<T>(steps: Generator<unknown, T>): T {
+function runToEnd<T>(steps: Generator<unknown, T>): T {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
@@ -196,7 +205,7 @@ test('a stale read among unique writes has a counterexample of at most 12 operat
         processes: 10,
         plant: { kind: 'stale-read', at: 0.7 },
       });
-      const verdict = checkKey(operationsOf(events), register, UNLIMITED);
+      const verdict = checkKey(pairOperations(events), register, UNLIMITED);
       if (verdict.valid !== false)
         throw new Error(`seed ${seed}: the planted violation was not found`);
       const counterexample = defined(verdict.counterexample, 'one');
@@ -216,7 +225,7 @@ test('histories of lagging replicas have minimal counterexamples, even with cras
       crashRate: 0.1,
       values: seed % 2 === 0 ? Infinity : 4,
     });
-    const verdict = checkKey(operationsOf(events), casRegister, UNLIMITED);
+    const verdict = checkKey(pairOperations(events), casRegister, UNLIMITED);
     if (verdict.valid !== false) continue;
     found++;
     expectMinimal(defined(verdict.counterexample, 'one'), casRegister);
@@ -232,9 +241,9 @@ test('a counterexample is not reported as minimal if the budget ran out immediat
     processes: 5,
     plant: { kind: 'stale-read', at: 0.5 },
   });
-  let looks = 0;
-  const budget = { now: () => looks++, deadlineNs: 2, memoryBytesMax: Infinity };
-  const verdict = checkKey(operationsOf(events), register, budget);
+  let clockReads = 0;
+  const budget = { now: () => clockReads++, deadlineNs: 2, memoryBytesMax: Infinity };
+  const verdict = checkKey(pairOperations(events), register, budget);
   expect(verdict.valid).not.toBe(true);
   expect(verdict).not.toMatchObject({ counterexample: { isMinimal: true } });
 });

@@ -11,7 +11,7 @@ const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity
  * Builds operations from a timeline such as `AaBb`, with one letter per process. Upper case is an
  * invocation and lower case its completion. An operation without a completion has crashed.
  */
-function draw(
+function parseTimeline(
   order: string,
   what: Readonly<Record<string, readonly [f: string, value: Json, applied?: boolean]>>,
 ): readonly Operation[] {
@@ -36,7 +36,7 @@ function draw(
 }
 
 describe('verifyWitness', () => {
-  const operations = draw('AaBCcbD', {
+  const operations = parseTimeline('AaBCcbD', {
     a: ['write', 1],
     b: ['write', 2],
     c: ['read', 1],
@@ -68,7 +68,7 @@ describe('findStaleReads', () => {
     ]);
 
   test('a stale read is attributed to the first completed write that overwrote its value', () => {
-    const operations = draw('AaBbCcDd', {
+    const operations = parseTimeline('AaBbCcDd', {
       a: ['write', 1],
       b: ['write', 2],
       c: ['write', 3],
@@ -79,15 +79,15 @@ describe('findStaleReads', () => {
   });
 
   test('a read that finds no value after an acknowledged write is reported as stale', () => {
-    expect(ids(draw('AaBb', { a: ['write', 1], b: ['read', null] }))).toEqual([[2, 0, 1]]);
+    expect(ids(parseTimeline('AaBb', { a: ['write', 1], b: ['read', null] }))).toEqual([[2, 0, 1]]);
   });
 
   test('a read of another value is not evidence of staleness, because it may be stale itself (w(1) ‖ w(2), r→2, r→1)', () => {
     // The history is illegal, but either read may be the stale one: 1 may have been written after
     // 2.
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 2], d: ['read', 1] } as const;
-    expect(ids(draw('ABabCcDd', what))).toEqual([]);
-    expect(checkKey(draw('ABabCcDd', what), register, UNLIMITED).valid).toBe(false);
+    expect(ids(parseTimeline('ABabCcDd', what))).toEqual([]);
+    expect(checkKey(parseTimeline('ABabCcDd', what), register, UNLIMITED).valid).toBe(false);
   });
 
   test('a fresh read after a stale read is not reported as stale when CAS operations overlap', () => {
@@ -101,20 +101,20 @@ describe('findStaleReads', () => {
     } as const;
     // All mutations overlap, so the history only proves that 13 replaced 12. If the read of 12
     // counted as proof that 12 came after 15, the read of 15 would be reported.
-    expect(ids(draw('ABCDabcdEeFf', what), casRegister)).toEqual([[8, 1, 3]]);
+    expect(ids(parseTimeline('ABCDabcdEeFf', what), casRegister)).toEqual([[8, 1, 3]]);
   });
 
   test('a crashed write is never reported as the newer write of a stale read, even if a read saw it', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 2], d: ['read', 1] } as const;
-    expect(ids(draw('AaBDdCc', what))).toEqual([]);
-    expect(ids(draw('AaBCcDd', what))).toEqual([]);
+    expect(ids(parseTimeline('AaBDdCc', what))).toEqual([]);
+    expect(ids(parseTimeline('AaBCcDd', what))).toEqual([]);
   });
 
   test('stale-read detection treats a value as written once any read has returned it', () => {
     const what = { a: ['write', 1], b: ['read', 1], c: ['write', 2], d: ['read', 1] } as const;
-    expect(ids(draw('ABbCcDd', what))).toEqual([[5, 3, 1]]);
+    expect(ids(parseTimeline('ABbCcDd', what))).toEqual([[5, 3, 1]]);
     // The first read may also follow the other write, so the two writes are unordered.
-    expect(ids(draw('ABCbcDd', what))).toEqual([]);
+    expect(ids(parseTimeline('ABCbcDd', what))).toEqual([]);
   });
 
   test('an acknowledged CAS proves that its expected value and all earlier values in its CAS chain were overwritten', () => {
@@ -125,58 +125,58 @@ describe('findStaleReads', () => {
       d: ['read', 1],
     } as const;
     // b overlaps a, so real time does not order them, but b itself proves that 2 replaced 1.
-    expect(ids(draw('ABabDd', what), casRegister)).toEqual([[4, 1, 1]]);
+    expect(ids(parseTimeline('ABabDd', what), casRegister)).toEqual([[4, 1, 1]]);
     // b crashed, but c found the 2 that b had written.
-    expect(ids(draw('ABCacDd', what), casRegister)).toEqual([[5, 2, 1]]);
+    expect(ids(parseTimeline('ABCacDd', what), casRegister)).toEqual([[5, 2, 1]]);
     // Nothing proves that the CAS from 1 to 2 took effect.
-    expect(ids(draw('ABaDd', what), casRegister)).toEqual([]);
+    expect(ids(parseTimeline('ABaDd', what), casRegister)).toEqual([]);
     // If 2 was also written directly, c proves nothing: the sequence may have been 2, 3, 1.
     const twice = { ...what, e: ['write', 2] } as const;
-    expect(ids(draw('ABECecaDd', twice), casRegister)).toEqual([]);
+    expect(ids(parseTimeline('ABECecaDd', twice), casRegister)).toEqual([]);
   });
 
   test('a value is never reported as overwritten by itself, even if CAS operations form a cycle', () => {
     const what = { a: ['cas', [1, 2]], b: ['cas', [2, 1]], c: ['read', 1] } as const;
-    expect(checkKey(draw('ABabCc', what), casRegister, UNLIMITED).valid).toBe(false);
+    expect(checkKey(parseTimeline('ABabCc', what), casRegister, UNLIMITED).valid).toBe(false);
     // The read of 2 is stale because of the CAS from 2 to 1, not because of the one that wrote 2.
     const other = { ...what, c: ['read', 2] } as const;
-    expect(ids(draw('ABabCc', other), casRegister)).toEqual([[4, 1, 1]]);
+    expect(ids(parseTimeline('ABabCc', other), casRegister)).toEqual([[4, 1, 1]]);
   });
 
   test('a read that overlaps the overwriting write is not reported as stale', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 1] } as const;
-    expect(ids(draw('AaBCbc', what))).toEqual([]);
+    expect(ids(parseTimeline('AaBCbc', what))).toEqual([]);
   });
 
   test('a fresh read after a stale read is not reported as stale', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 1], d: ['read', 2] } as const;
-    expect(ids(draw('AaBbCcDd', what))).toEqual([[4, 2, 1]]);
+    expect(ids(parseTimeline('AaBbCcDd', what))).toEqual([[4, 2, 1]]);
   });
 
   test('a read of a value that was written twice is not reported as stale', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 1], d: ['write', 1] } as const;
-    expect(ids(draw('AaBbDCc', what))).toEqual([]);
+    expect(ids(parseTimeline('AaBbDCc', what))).toEqual([]);
   });
 
   test('an applied CAS or delete makes older values stale, but a CAS that observed a mismatch does not', () => {
     const cas = { a: ['write', 1], b: ['cas', [1, 2]], c: ['read', 1] } as const;
-    expect(ids(draw('AaBbCc', cas), casRegister)).toEqual([[4, 2, 1]]);
+    expect(ids(parseTimeline('AaBbCc', cas), casRegister)).toEqual([[4, 2, 1]]);
     const observed = { ...cas, b: ['cas', [1, 2], false] } as const;
-    expect(ids(draw('AaBbCc', observed), casRegister)).toEqual([]);
+    expect(ids(parseTimeline('AaBbCc', observed), casRegister)).toEqual([]);
     const deleted = {
       a: ['put', 1],
       b: ['delete', null],
       c: ['get', 1],
       d: ['get', null],
     } as const;
-    expect(ids(draw('AaBbDdCc', deleted), kv)).toEqual([[6, 2, 3]]);
+    expect(ids(parseTimeline('AaBbDdCc', deleted), kv)).toEqual([[6, 2, 3]]);
   });
 });
 
 describe('the explanation of a register violation', () => {
   test('the explanation of a stale read states when the returned value was deleted', () => {
     const what = { a: ['put', 3], b: ['delete', null], e: ['get', 3] } as const;
-    expect(checkKey(draw('AaBbEe', what), kv, UNLIMITED)).toMatchObject({
+    expect(checkKey(parseTimeline('AaBbEe', what), kv, UNLIMITED)).toMatchObject({
       sentence: expect.stringMatching(
         /returned 3, but a deletion had been acknowledged at 0.003 s/,
       ),
@@ -185,7 +185,7 @@ describe('the explanation of a register violation', () => {
 
   test('the explanation of a stale read names the newer value, its writer and the time gap', () => {
     const what = { a: ['write', 3], b: ['write', 5], e: ['read', 3] } as const;
-    expect(checkKey(draw('AaBbEe', what), register, UNLIMITED)).toMatchObject({
+    expect(checkKey(parseTimeline('AaBbEe', what), register, UNLIMITED)).toMatchObject({
       valid: false,
       sentence:
         'read of key k by process 4 at 0.004 s on n1 returned 3, but 5 had been acknowledged ' +
@@ -195,7 +195,7 @@ describe('the explanation of a register violation', () => {
 
   test('the explanation of a read of an unwritten value states that no such write was invoked', () => {
     const what = { a: ['write', 3], b: ['read', 4] } as const;
-    const verdict = checkKey(draw('AaBb', what), register, UNLIMITED);
+    const verdict = checkKey(parseTimeline('AaBb', what), register, UNLIMITED);
     expect(verdict).toMatchObject({ stuck: { operation: { id: 2 }, order: [0], state: 3 } });
     expect(verdict).toMatchObject({
       sentence: expect.stringContaining('no write of 4 had been invoked'),
@@ -204,7 +204,7 @@ describe('the explanation of a register violation', () => {
 
   test('the verdict names the first operation that cannot be linearized, even if others complete later', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['cas', [1, 3]], d: ['read', 2] } as const;
-    const verdict = checkKey(draw('AaBbCDcd', what), casRegister, UNLIMITED);
+    const verdict = checkKey(parseTimeline('AaBbCDcd', what), casRegister, UNLIMITED);
     expect(verdict).toMatchObject({
       valid: false,
       staleReads: [],
@@ -218,7 +218,7 @@ describe('the explanation of a register violation', () => {
 });
 
 describe('the explanation of a counter or lock violation', () => {
-  test.each<[string, string, string, Parameters<typeof draw>[1], RegExp]>([
+  test.each<[string, string, string, Parameters<typeof parseTimeline>[1], RegExp]>([
     [
       'a counter that lost an increment',
       'grow-counter',
@@ -263,7 +263,7 @@ describe('the explanation of a counter or lock violation', () => {
     ],
   ])('the verdict explains %s', (_, name, order, what, expected) => {
     const known = defined(MODELS.get(name), 'a model');
-    const operations = draw(order, what).map((each) =>
+    const operations = parseTimeline(order, what).map((each) =>
       each.f === 'acquire' ? { ...each, input: null } : { ...each, input: inputOf(each) },
     );
     const verdict = checkKey(operations, known, UNLIMITED);

@@ -1,39 +1,39 @@
-import { inSlices, type Slice } from '../engines/run.ts';
+import { runInSlices, type Slice } from '../engines/run.ts';
 import type { Counterexample, CounterexampleOperation } from '../verdict.ts';
-import type { Effort } from './effort.ts';
-import type { Start } from './starts.ts';
-import { asOpen, type Weakening } from './weakening.ts';
+import type { WorkBudget } from './work-budget.ts';
+import type { StartingPoint } from './starting-points.ts';
+import { asOpen, type WeakenedHistory } from './weakening.ts';
 
 /** A counterexample in two forms: one to display and one to derive the explanation from. */
-export interface Found {
+export interface CounterexampleResult {
   readonly counterexample: Counterexample;
   /**
    * The counterexample plus all other operations that could have produced its observed values. An
    * explanation needs them to claim that no other operation wrote a value.
    */
-  readonly whole: Counterexample;
+  readonly extended: Counterexample;
 }
 
 /** The size of a counterexample, which is built lazily because most candidates are discarded. */
-export interface Attempt {
+export interface CounterexampleCandidate {
   readonly isMinimal: boolean;
   /** The number of operations, and the number of strong ones among them. */
   readonly size: number;
   readonly strong: number;
-  readonly build: () => Generator<Slice, Found>;
+  readonly build: () => Generator<Slice, CounterexampleResult>;
 }
 
 /** The maximum number of weak operations for which minimization tries to omit some. */
-const SPARSE_MAX = 40;
+const PRUNABLE_WEAK_MAX = 40;
 
-interface Answer {
+interface SubsetResult {
   readonly isRefuted: boolean;
   /** The rows of the weak operations that the legal order used. */
   readonly used: readonly number[];
 }
 
 /** A counterexample up to this size fits on a screen, so all relevant operations are shown. */
-export const SIZE_GOOD = 12;
+export const SCREENFUL_SIZE = 12;
 
 /**
  * Shrinks a refutation to a minimal set of *strong* operations: the history stays refuted if all
@@ -45,19 +45,19 @@ export const SIZE_GOOD = 12;
  * the set does not refute without it and the final set is a subset of this one. So that operation
  * is kept, and the rest of the pool after it is dropped.
  */
-export class Minimization {
-  #weakening: Weakening;
+export class CounterexampleMinimizer {
+  #weakening: WeakenedHistory;
   #pool: number[];
   readonly #isKnown: boolean;
-  readonly #before: Start['before'];
-  readonly #effort: Effort;
+  readonly #before: StartingPoint['before'];
+  readonly #effort: WorkBudget;
   #kept: number[] = [];
   /** False once a subset could not be decided. The result may then not be minimal. */
   #isCertain = true;
   /** The rows of the weak operations that some legal order needed. */
   readonly #needed = new Set<number>();
 
-  constructor({ weakening, pool, isKnown, before }: Start, effort: Effort) {
+  constructor({ weakening, pool, isKnown, before }: StartingPoint, effort: WorkBudget) {
     this.#before = before;
     this.#weakening = weakening;
     this.#pool = pool;
@@ -65,10 +65,10 @@ export class Minimization {
     this.#effort = effort;
   }
 
-  *run(): Generator<Slice, Attempt | undefined> {
+  *run(): Generator<Slice, CounterexampleCandidate | undefined> {
     if (!this.#isKnown && !(yield* this.#refutes(this.#pool))) return undefined;
     const isMinimal = (yield* this.#reduce()) && (yield* this.#verify()) && this.#isCertain;
-    return this.#found(isMinimal);
+    return this.#toCandidate(isMinimal);
   }
 
   /**
@@ -93,7 +93,7 @@ export class Minimization {
     let high = this.#pool.length;
     let step = 1;
     while (high - low > 1) {
-      if (this.#effort.isSpent) {
+      if (this.#effort.isExhausted) {
         this.#pool.length = high;
         return false;
       }
@@ -115,7 +115,7 @@ export class Minimization {
   #narrow(): void {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     this.#effort.spend(this.#weakening.table.size >>> 2);
-    const narrowed = this.#weakening.narrowed(strong);
+    const narrowed = this.#weakening.narrow(strong);
     if (narrowed === undefined) return;
     const numbers = new Map(narrowed.rows.map((row, i) => [row, i]));
     const renumbered = (rows: readonly number[]): number[] =>
@@ -142,8 +142,8 @@ export class Minimization {
     }
     const used = new Set([...orders.values()].flat());
     for (const row of this.#kept) used.delete(row);
-    const isMuch = this.#kept.length + used.size > SIZE_GOOD;
-    if (isMuch && used.size <= SPARSE_MAX) yield* this.#spare(orders);
+    const isTooLarge = this.#kept.length + used.size > SCREENFUL_SIZE;
+    if (isTooLarge && used.size <= PRUNABLE_WEAK_MAX) yield* this.#pruneWeak(orders);
     else for (const row of used) this.#needed.add(row);
     return true;
   }
@@ -155,16 +155,16 @@ export class Minimization {
    * @param orders - for each strong operation: the weak ones in a legal order that exists without
    *   its outcome
    */
-  *#spare(orders: ReadonlyMap<number, readonly number[]>): Generator<Slice, void> {
+  *#pruneWeak(orders: ReadonlyMap<number, readonly number[]>): Generator<Slice, void> {
     for (const row of this.#kept) {
       if (this.#effort.isOverdue) {
         this.#isCertain = false;
         return;
       }
       const others = this.#kept.filter((each) => each !== row);
-      const own = this.#weakening.mattering(others).filter((each) => each === row);
+      const own = this.#weakening.relevantWeakRows(others).filter((each) => each === row);
       const isEnough = function* (
-        this: Minimization,
+        this: CounterexampleMinimizer,
         weak: Iterable<number>,
       ): Generator<Slice, boolean> {
         const all = new Set([...this.#needed, ...weak, ...own]);
@@ -189,25 +189,25 @@ export class Minimization {
     return decided?.isRefuted === true;
   }
 
-  *#decide(strong: readonly number[]): Generator<Slice, Answer | undefined> {
+  *#decide(strong: readonly number[]): Generator<Slice, SubsetResult | undefined> {
     const sorted = [...strong].sort((a, b) => a - b);
-    return yield* this.#decideWith(sorted, this.#weakening.mattering(sorted));
+    return yield* this.#decideWith(sorted, this.#weakening.relevantWeakRows(sorted));
   }
 
   /** Returns undefined if the subset could not be decided within the budget. */
   *#decideWith(
     strong: readonly number[],
     weak: readonly number[],
-  ): Generator<Slice, Answer | undefined> {
+  ): Generator<Slice, SubsetResult | undefined> {
     const weakening = this.#weakening;
-    const table = weakening.tableOf(strong, weak);
+    const table = weakening.selectTable(strong, weak);
     const decided = yield* this.#effort.decide(table, weakening.model);
     if (decided.type === 'unknown') return undefined;
     if (decided.type === 'not-linearizable') return { isRefuted: true, used: [] };
     const used: number[] = [];
     for (const row of decided.order) {
-      const whole = table.isCompleted(row) ? undefined : weakening.table.rowOf(table.id(row));
-      if (whole !== undefined) used.push(whole);
+      const extended = table.isCompleted(row) ? undefined : weakening.table.rowOf(table.id(row));
+      if (extended !== undefined) used.push(extended);
     }
     return { isRefuted: false, used };
   }
@@ -216,30 +216,31 @@ export class Minimization {
    * Builds the result. It includes all relevant weak operations if they fit on a screen, and
    * otherwise only those that some order needed.
    */
-  #found(isMinimal: boolean): Attempt {
+  #toCandidate(isMinimal: boolean): CounterexampleCandidate {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
-    const matter = this.#weakening.mattering(strong);
+    const relevant = this.#weakening.relevantWeakRows(strong);
     const needed = [...this.#needed];
-    const isScreenful = strong.length + matter.length <= SIZE_GOOD;
-    const told = isScreenful || !isMinimal ? [...matter, ...needed] : needed;
-    const size = strong.length + new Set(told).difference(new Set(this.#kept)).size;
-    const build = (): Generator<Slice, Found> => this.#build(isMinimal, strong, told, matter);
+    const isScreenful = strong.length + relevant.length <= SCREENFUL_SIZE;
+    const shown = isScreenful || !isMinimal ? [...relevant, ...needed] : needed;
+    const size = strong.length + new Set(shown).difference(new Set(this.#kept)).size;
+    const build = (): Generator<Slice, CounterexampleResult> =>
+      this.#build(isMinimal, strong, shown, relevant);
     return { isMinimal, size, strong: strong.length, build };
   }
 
   *#build(
     isMinimal: boolean,
     strong: readonly number[],
-    told: readonly number[],
-    matter: readonly number[],
-  ): Generator<Slice, Found> {
-    const direct = this.#weakening.direct(strong, matter);
-    const counterexample = yield* this.#operations(isMinimal, strong, told);
-    const whole = yield* this.#operations(isMinimal, strong, [...told, ...direct]);
-    return { counterexample, whole };
+    shown: readonly number[],
+    relevant: readonly number[],
+  ): Generator<Slice, CounterexampleResult> {
+    const direct = this.#weakening.directProducers(strong, relevant);
+    const counterexample = yield* this.#toCounterexample(isMinimal, strong, shown);
+    const extended = yield* this.#toCounterexample(isMinimal, strong, [...shown, ...direct]);
+    return { counterexample, extended };
   }
 
-  *#operations(
+  *#toCounterexample(
     isMinimal: boolean,
     strong: readonly number[],
     weak: readonly number[],
@@ -249,13 +250,13 @@ export class Minimization {
     const before = this.#before;
     const rows = Int32Array.from([...strong, ...weak]).sort();
     const operations: CounterexampleOperation[] = [];
-    yield* inSlices(rows.length, (from, to) => {
+    yield* runInSlices(rows.length, (from, to) => {
       for (let i = from; i < to; i++) {
         const row = rows[i] as number;
         if (row === rows[i - 1]) continue;
         const isWeak = !isStrong.has(row);
         const recorded = table.operation(row);
-        const isOwn = before?.ownIds.has(recorded.id) === true;
+        const isOwn = before?.syntheticIds.has(recorded.id) === true;
         operations.push({
           operation: isWeak ? asOpen(recorded) : recorded,
           recorded,

@@ -9,10 +9,10 @@ export type Source = Pick<Columns, 'processNames' | 'furtherProcesses' | 'linesF
   Partial<Pick<Columns, 'size' | 'invokeTime' | 'returnTime'>>;
 
 /** The time of the synthetic operations that establish the initial state. */
-const AT_FIRST = 'at the start of the history';
+const AT_HISTORY_START = 'at the start of the history';
 
 /** The locks whose state descriptions contain `process 4`, to be replaced by the process name. */
-const LOCKS_OF_PROCESSES: readonly (string | undefined)[] = ['reentrant-mutex', 'fenced-lock'];
+const LOCKS_WITH_OWNERS: readonly (string | undefined)[] = ['reentrant-mutex', 'fenced-lock'];
 
 /**
  * Formats operations for explanations. Processes get the names used in the input file. If the input
@@ -38,31 +38,31 @@ export class Phrases {
   named(operation: Operation): string {
     const { servedBy, node } = operation;
     const served = servedBy === undefined || servedBy === node ? '' : ` (served by ${servedBy})`;
-    return `${operation.f}${ofTheKey(operation)} ${this.begunBy(operation)}${served}`;
+    return `${operation.f}${formatKeySuffix(operation)} ${this.begunBy(operation)}${served}`;
   }
 
   /** Formats the invocation: `by process 4 at 31.180 s on n2`. */
   begunBy({ process, invoke, invokeTime, node }: Operation): string {
-    if (invoke < 0) return AT_FIRST;
-    return `by ${this.process(process)} ${this.#at(invoke, invokeTime)}${on(node)}`;
+    if (invoke < 0) return AT_HISTORY_START;
+    return `by ${this.process(process)} ${this.#at(invoke, invokeTime)}${formatNode(node)}`;
   }
 
   /** Formats the completion: `at 31.180 s by process 2 on n3`. */
   completedBy(operation: Operation): string {
     const { process, node, returnTime } = operation;
-    if (operation.return < 0) return AT_FIRST;
-    return `${this.#at(operation.return, returnTime)} by ${this.process(process)}${on(node)}`;
+    if (operation.return < 0) return AT_HISTORY_START;
+    return `${this.#at(operation.return, returnTime)} by ${this.process(process)}${formatNode(node)}`;
   }
 
   /** Formats the completion time: `31.180 s`, or `line 7`. */
   completion(operation: Operation): string {
-    return this.#moment(operation.return, operation.returnTime);
+    return this.#timestamp(operation.return, operation.returnTime);
   }
 
   /** Formats the interval of an operation: `31.180 s to 31.207 s`, or `line 7 to line 9`. */
   span(operation: Operation): string {
-    if (operation.return < 0) return AT_FIRST;
-    return `${this.#moment(operation.invoke, operation.invokeTime)} to ${this.completion(operation)}`;
+    if (operation.return < 0) return AT_HISTORY_START;
+    return `${this.#timestamp(operation.invoke, operation.invokeTime)} to ${this.completion(operation)}`;
   }
 
   /** Formats the gap between two operations, with a leading space: ` (27.0 ms earlier)`. */
@@ -70,7 +70,7 @@ export class Phrases {
     if (before.return < 0) return '';
     const ns = after.invokeTime - before.returnTime;
     // Omit the gap if there are no timestamps, or if they contradict the order of events.
-    return this.#lines === undefined && ns >= 0 ? ` (${duration(ns)} earlier)` : '';
+    return this.#lines === undefined && ns >= 0 ? ` (${formatDuration(ns)} earlier)` : '';
   }
 
   /** Formats the result: `returned 3`, or `of 5 was acknowledged at 1.002 s`. */
@@ -85,23 +85,23 @@ export class Phrases {
 
   /** Substitutes process names into the model's description of a state or a rejection. */
   ofModel(text: string, model: Model): string {
-    if (!LOCKS_OF_PROCESSES.includes(model.structure)) return text;
+    if (!LOCKS_WITH_OWNERS.includes(model.structure)) return text;
     return text.replaceAll(/\bprocess (\d+)/g, (_, number: string) => this.process(Number(number)));
   }
 
   #at(position: number, time: number): string {
-    if (position < 0) return AT_FIRST;
-    return `${this.#lines === undefined ? 'at' : 'in'} ${this.#moment(position, time)}`;
+    if (position < 0) return AT_HISTORY_START;
+    return `${this.#lines === undefined ? 'at' : 'in'} ${this.#timestamp(position, time)}`;
   }
 
-  #moment(position: number, time: number): string {
+  #timestamp(position: number, time: number): string {
     if (position < 0) return 'the start of the history';
-    if (this.#lines === undefined) return instant(time, this.#form);
+    if (this.#lines === undefined) return formatTimestamp(time, this.#form);
     return `line ${this.#lines[position] ?? position + 1}`;
   }
 }
 
-function on(node: string | undefined): string {
+function formatNode(node: string | undefined): string {
   return node === undefined ? '' : ` on ${node}`;
 }
 
@@ -112,7 +112,7 @@ export function processName(number: number, name: string | null | undefined): st
 }
 
 /** Returns ` of key k17`, or an empty string if the operation has no key. */
-export function ofTheKey({ key }: Operation): string {
+export function formatKeySuffix({ key }: Operation): string {
   return key === undefined ? '' : ` of key ${shortKey(key)}`;
 }
 
@@ -137,13 +137,13 @@ export function instantForm({ size = 0, invokeTime, returnTime }: Source): Insta
 }
 
 /** Formats a time since the start of the run: `31.207 s`. */
-export function instant(ns: number, form: InstantForm = 3): string {
+export function formatTimestamp(ns: number, form: InstantForm = 3): string {
   if (typeof form === 'number') return `${(ns / 1e9).toFixed(form)} s`;
   return `${Math.round(form === 'ns' ? ns : ns / 1e3)} ${form}`;
 }
 
 /** Formats a duration with three significant digits: `27.0 ms`. */
-function duration(ns: number): string {
+function formatDuration(ns: number): string {
   const units: readonly (readonly [number, string])[] = [
     [1e9, 's'],
     [1e6, 'ms'],

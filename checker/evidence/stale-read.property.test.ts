@@ -8,7 +8,7 @@ import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateLagging, type LaggingOptions } from '../testing/lagging.ts';
 import { findStaleReads } from './stale-read.ts';
 
-function lagging(size: {
+function laggingOptions(size: {
   readonly min: number;
   readonly max: number;
 }): fc.Arbitrary<LaggingOptions> {
@@ -22,7 +22,7 @@ function lagging(size: {
   });
 }
 
-function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
+function pairOperations(events: readonly HistoryEvent[]): readonly Operation[] {
   const result = pair(events);
   if (!result.ok) throw new Error(result.error.message);
   return result.history.operations;
@@ -32,9 +32,9 @@ describe('findStaleReads on a register with lagging replicas', () => {
   test('only stale reads are reported, each with a write that had overwritten its value', () => {
     const seen = { named: 0, fresh: 0, stale: 0, late: 0, lateNamed: 0 };
     fc.assert(
-      fc.property(lagging({ min: 20, max: 120 }), (options) => {
+      fc.property(laggingOptions({ min: 20, max: 120 }), (options) => {
         const { events, indexOf, seenBy } = generateLagging(options);
-        const operations = operationsOf(events);
+        const operations = pairOperations(events);
         const named = findStaleReads(operations, casRegister);
         for (const { read, overwrittenBy } of named) {
           const index = defined(indexOf.get(overwrittenBy.id), 'the log index of an applied write');
@@ -69,8 +69,8 @@ describe('findStaleReads on a register with lagging replicas', () => {
   test('each reported stale read refutes the history together with the mutations and the reads of its value', () => {
     let claims = 0;
     fc.assert(
-      fc.property(lagging({ min: 10, max: 25 }), (options) => {
-        const operations = operationsOf(generateLagging(options).events);
+      fc.property(laggingOptions({ min: 10, max: 25 }), (options) => {
+        const operations = pairOperations(generateLagging(options).events);
         for (const { read, value, overwrittenBy } of findStaleReads(operations, casRegister)) {
           claims++;
           const evidence = operations.filter(
@@ -90,14 +90,14 @@ describe('findStaleReads on a register with lagging replicas', () => {
   test('the reported stale reads match a direct implementation of the definition', () => {
     const seen = { named: 0, unnamed: 0 };
     fc.assert(
-      fc.property(lagging({ min: 10, max: 80 }), (options) => {
-        const operations = operationsOf(generateLagging(options).events);
+      fc.property(laggingOptions({ min: 10, max: 80 }), (options) => {
+        const operations = pairOperations(generateLagging(options).events);
         const named = findStaleReads(operations, casRegister);
         const expected = operations
           .filter(({ f, outcome }) => f === 'read' && outcome === 'ok')
           .toSorted((a, b) => a.return - b.return)
           .flatMap((read) => {
-            const by = overwriting(read, operations);
+            const by = findOverwritingMutation(read, operations);
             return by === undefined ? [] : [[read, by]];
           });
         expect(named.map(({ read, overwrittenBy }) => [read, overwrittenBy])).toEqual(expected);
@@ -123,7 +123,10 @@ function written({ f, input }: Operation): Json {
  * Finds, from the definition, the first mutation to complete that proves that the value of a read
  * was overwritten before the read was invoked.
  */
-function overwriting(read: Operation, operations: readonly Operation[]): Operation | undefined {
+function findOverwritingMutation(
+  read: Operation,
+  operations: readonly Operation[],
+): Operation | undefined {
   const mutations = operations.filter(({ f }) => f !== 'read');
   const writersOf = (value: Json): readonly Operation[] =>
     mutations.filter((each) => written(each) === value);
@@ -135,7 +138,7 @@ function overwriting(read: Operation, operations: readonly Operation[]): Operati
     .filter(({ f, outcome, output }) => f === 'read' && outcome === 'ok' && output === value)
     .map((each) => each.return)
     .filter((at) => at > (writer?.invoke ?? -1));
-  const begun = value === null ? -1 : Math.min(writer?.return ?? Infinity, ...seenAt);
+  const lifetimeStart = value === null ? -1 : Math.min(writer?.return ?? Infinity, ...seenAt);
   /** Returns true if a CAS expects the value, or a successor of the value in a CAS chain. */
   const ends = (cas: Operation): boolean => {
     const passed = new Set<Operation>();
@@ -149,6 +152,6 @@ function overwriting(read: Operation, operations: readonly Operation[]): Operati
     return false;
   };
   return mutations
-    .filter((each) => each.return < read.invoke && (each.invoke > begun || ends(each)))
+    .filter((each) => each.return < read.invoke && (each.invoke > lifetimeStart || ends(each)))
     .toSorted((a, b) => a.return - b.return)[0];
 }

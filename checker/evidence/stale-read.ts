@@ -1,11 +1,11 @@
 import { defined } from '../assert.ts';
 import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/wgl/problem.ts';
+import { NO_VALUE, collectOverwrites, type Overwrites } from '../engines/wgl/problem.ts';
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
 
-const INITIAL = 0;
+const INITIAL_VALUE = 0;
 
 /** A read that returned a value that was certainly overwritten before the read was invoked. */
 export interface StaleRead {
@@ -63,15 +63,15 @@ export function findStaleReads(
   model: Model,
 ): readonly StaleRead[] {
   const table = history instanceof Table ? history : Table.of(history);
-  const overwrites = overwritesOf(table, model);
+  const overwrites = collectOverwrites(table, model);
   if (overwrites === undefined) return [];
   const { values } = table.columns;
   const operation = (row: number): Operation =>
     history instanceof Table
       ? table.operation(row)
       : defined(history[row], 'the operation of a row');
-  const stretches = stretchesOf(table, overwrites, values.id(model.initial));
-  return staleRows(table, overwrites, stretches).map(([row, by]) => {
+  const lifetimes = indexLifetimes(table, overwrites, values.id(model.initial));
+  return findStaleRows(table, overwrites, lifetimes).map(([row, by]) => {
     const read = operation(row);
     const overwrittenBy = operation(by);
     return {
@@ -85,7 +85,7 @@ export function findStaleReads(
 }
 
 /** The distinct values, numbered by first write. A value that was written once has one lifetime. */
-interface Stretches {
+interface Lifetimes {
   readonly count: number;
   /** The value that each row writes or proves to be written, or NONE. */
   readonly shown: Int32Array;
@@ -100,56 +100,57 @@ interface Stretches {
   readonly isUnique: Uint8Array;
 }
 
-function stretchesOf(table: Table, overwrites: Overwrites, initial: number): Stretches {
+function indexLifetimes(table: Table, overwrites: Overwrites, initial: number): Lifetimes {
   const { requires, produces, isReadOnly } = overwrites;
   const { size, invoke, return: returns } = table;
-  const stretches = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
+  const lifetimes = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
   const shown = new Int32Array(size).fill(NONE);
   const expected = new Int32Array(size).fill(NONE);
   const writer = new Int32Array(size + 1);
   const isUnique = new Uint8Array(size + 1).fill(1);
-  writer[stretches.add(initial)] = NONE;
+  writer[lifetimes.add(initial)] = NONE;
   for (let row = 0; row < size; row++) {
     if (isReadOnly[row] === 1) continue;
-    const known = stretches.size;
-    const stretch = stretches.add(produces[row] as number);
-    if (stretch === known) writer[stretch] = row;
-    else isUnique[stretch] = 0;
-    shown[row] = stretch;
+    const known = lifetimes.size;
+    const lifetime = lifetimes.add(produces[row] as number);
+    if (lifetime === known) writer[lifetime] = row;
+    else isUnique[lifetime] = 0;
+    shown[row] = lifetime;
   }
   for (let row = 0; row < size; row++) {
     const id = requires[row] as number;
     if (id === NO_VALUE) continue;
-    const stretch = stretches.get(id);
-    if (isReadOnly[row] === 0) expected[row] = stretch;
-    if (isReadOnly[row] === 0 || stretch === NONE || isUnique[stretch] === 0) continue;
+    const lifetime = lifetimes.get(id);
+    if (isReadOnly[row] === 0) expected[row] = lifetime;
+    if (isReadOnly[row] === 0 || lifetime === NONE || isUnique[lifetime] === 0) continue;
     // A read that completed before the write of its value was invoked proves nothing: its result is
     // fabricated or from the future.
-    const begun = stretch === INITIAL ? NONE : (invoke[writer[stretch] as number] as number);
-    if (begun < (returns[row] as number)) shown[row] = stretch;
+    const start =
+      lifetime === INITIAL_VALUE ? NONE : (invoke[writer[lifetime] as number] as number);
+    if (start < (returns[row] as number)) shown[row] = lifetime;
   }
-  return { count: stretches.size, shown, expected, writer, isUnique };
+  return { count: lifetimes.size, shown, expected, writer, isUnique };
 }
 
 /** Returns the stale reads in completion order, each with the mutation that overwrote its value. */
-function staleRows(
+function findStaleRows(
   table: Table,
   { isReadOnly }: Overwrites,
-  stretches: Stretches,
+  lifetimes: Lifetimes,
 ): readonly (readonly [read: number, by: number])[] {
   const { events, invoke, return: returns } = table;
-  const { shown } = stretches;
-  const { invokedSince, endedBy } = endsOf(table, stretches);
+  const { shown } = lifetimes;
+  const { invokedSince, endedBy } = boundLifetimes(table, lifetimes);
   const firstFrom = firstCompletions(table, isReadOnly);
   const found: [number, number][] = [];
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     const row = event >>> 1;
     if ((event & 1) === 0 || isReadOnly[row] === 0) continue;
-    const stretch = shown[row] as number;
-    if (stretch === NONE) continue;
-    const later = firstFrom[invokedSince[stretch] as number] as number;
-    const by = earlier(returns, endedBy[stretch] as number, later);
+    const lifetime = shown[row] as number;
+    if (lifetime === NONE) continue;
+    const later = firstFrom[invokedSince[lifetime] as number] as number;
+    const by = firstToComplete(returns, endedBy[lifetime] as number, later);
     if (by !== NONE && (returns[by] as number) < (invoke[row] as number)) found.push([row, by]);
   }
   return found;
@@ -162,13 +163,13 @@ function firstCompletions({ size, return: returns }: Table, isReadOnly: Uint8Arr
   firstFrom[size] = first;
   for (let row = size - 1; row >= 0; row--) {
     const isAcknowledged = isReadOnly[row] === 0 && returns[row] !== NEVER;
-    if (isAcknowledged) first = earlier(returns, first, row);
+    if (isAcknowledged) first = firstToComplete(returns, first, row);
     firstFrom[row] = first;
   }
   return firstFrom;
 }
 
-interface Ends {
+interface LifetimeBounds {
   /** For each value: the first row invoked after its lifetime had certainly begun, or NONE. */
   readonly invokedSince: Int32Array;
   /** For each value: the first completed CAS that proves that it was overwritten, or NONE. */
@@ -176,12 +177,12 @@ interface Ends {
 }
 
 /** Bounds the start and the end of each value's lifetime, in one pass over the completions. */
-function endsOf(table: Table, stretches: Stretches): Ends {
+function boundLifetimes(table: Table, lifetimes: Lifetimes): LifetimeBounds {
   const { events } = table;
-  const { count, shown, expected, writer, isUnique } = stretches;
+  const { count, shown, expected, writer, isUnique } = lifetimes;
   const invokedSince = new Int32Array(count).fill(NONE);
   const endedBy = new Int32Array(count).fill(NONE);
-  invokedSince[INITIAL] = 0;
+  invokedSince[INITIAL_VALUE] = 0;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -190,8 +191,8 @@ function endsOf(table: Table, stretches: Stretches): Ends {
       continue;
     }
     const row = event >>> 1;
-    const begun = shown[row] as number;
-    if (begun !== NONE && invokedSince[begun] === NONE) invokedSince[begun] = invoked;
+    const start = shown[row] as number;
+    if (start !== NONE && invokedSince[start] === NONE) invokedSince[start] = invoked;
     // An acknowledged CAS ends the lifetime of its expected value, and of all earlier values in the
     // CAS chain that led there. If a lifetime already has an end, an earlier completion has handled
     // the rest of the chain. No store can produce a chain that returns to this operation, so the
@@ -208,7 +209,7 @@ function endsOf(table: Table, stretches: Stretches): Ends {
 }
 
 /** Returns the row that completed first, or NONE if both are NONE. */
-function earlier(returns: Int32Array, a: number, b: number): number {
+function firstToComplete(returns: Int32Array, a: number, b: number): number {
   if (a === NONE || b === NONE) return a === NONE ? b : a;
   return (returns[a] as number) <= (returns[b] as number) ? a : b;
 }

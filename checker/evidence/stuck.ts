@@ -1,27 +1,27 @@
 import { defined } from '../assert.ts';
-import type { Decision, Refuted } from '../engines/decision.ts';
-import { compile, rowsOf } from '../engines/wgl/problem.ts';
+import type { Decision, NotLinearizable } from '../engines/decision.ts';
+import { compileSearchProblem, toRows } from '../engines/wgl/problem.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
-import { gaveUp } from '../engines/wgl/slots.ts';
-import { Search } from '../engines/wgl/wgl.ts';
+import { unknownDecision } from '../engines/wgl/slots.ts';
+import { WglSearch } from '../engines/wgl/wgl.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
-import { replayOf } from '../models/replay.ts';
+import { createReplay } from '../models/replay.ts';
 import { Cursor, type Table } from '../history/table.ts';
 import { ORDER_MAX, type Budget, type Candidate, type Stuck } from '../verdict.ts';
-import { Effort } from './effort.ts';
+import { WorkBudget } from './work-budget.ts';
 import { Phrases } from './phrases.ts';
-import { onlyRefused } from './refused.ts';
+import { formatOnlyFailedWriters } from './failed-writes.ts';
 import { REPLAYED_PER_SLICE } from './verify-witness.ts';
-import { asOpen, prefixOf } from './weakening.ts';
+import { asOpen, takePrefix } from './weakening.ts';
 import { WholeHistory } from './whole-history.ts';
 
 /** The maximum number of concurrent operations that a verdict lists. */
 const CANDIDATES_MAX = 50;
 /** Past this many events, optional details are skipped: other final states and unwritten values. */
-const ENDS_EVENTS_MAX = 40_000;
+const DETAILS_EVENTS_MAX = 40_000;
 
 /**
  * Finds where a history stops being linearizable. Every prefix of a linearizable history is
@@ -33,23 +33,23 @@ const ENDS_EVENTS_MAX = 40_000;
  * @param refuted - the engine's bounds on the location. If they are exact, no prefix is decided
  *   again.
  */
-export function* explainStuck(
+export function* locateFirstViolation(
   table: Table,
   model: Model,
   budget: Budget,
-  { byRank: provedBy, orderBefore, provenRank = 0 }: Place,
+  { byRank: provedBy, orderBefore, provenRank = 0 }: ViolationBounds,
 ): Generator<Slice, Stuck> {
-  const effort = Effort.ofPlace(budget, table.size);
+  const effort = WorkBudget.forLocating(budget, table.size);
   if (provedBy !== undefined && orderBefore !== undefined) {
-    const states = yield* lastStates(table, provedBy + 1, model, budget);
+    const states = yield* findFinalStates(table, provedBy + 1, model, budget);
     const order = { table, rows: orderBefore() };
     const row = (table.events[provedBy] as number) >>> 1;
-    return yield* describe({ table, row, order, states, isExact: true, model, effort });
+    return yield* describeStuck({ table, row, order, states, isExact: true, model, effort });
   }
   const completions = completionRanks(table);
   function* decidePrefix(count: number): Generator<Slice, { prefix: Table; decided: Decision }> {
-    if (effort.isOverdue) return { prefix: table, decided: gaveUp('time') };
-    const prefix = prefixOf(table, endOf(completions, count), model);
+    if (effort.isOverdue) return { prefix: table, decided: unknownDecision('time') };
+    const prefix = takePrefix(table, endOf(completions, count), model);
     return { prefix, decided: yield* effort.decide(prefix, model) };
   }
   // Invariant: the first `low` completions are linearizable (see `order`), the first `high` are
@@ -65,7 +65,7 @@ export function* explainStuck(
     const { prefix, decided } = yield* decidePrefix(middle);
     if (decided.type === 'unknown') {
       const row = rowOf(table, completions, high);
-      return yield* describe({ table, row, order, states: [], isExact: false, model, effort });
+      return yield* describeStuck({ table, row, order, states: [], isExact: false, model, effort });
     }
     if (decided.type === 'linearizable') {
       low = middle;
@@ -81,13 +81,13 @@ export function* explainStuck(
     const { prefix, decided } = yield* decidePrefix(low);
     if (decided.type === 'linearizable') order = { table: prefix, rows: decided.order };
   }
-  const states = yield* lastStates(table, endOf(completions, high), model, budget);
+  const states = yield* findFinalStates(table, endOf(completions, high), model, budget);
   const row = rowOf(table, completions, high);
-  return yield* describe({ table, row, order, states, isExact: true, model, effort });
+  return yield* describeStuck({ table, row, order, states, isExact: true, model, effort });
 }
 
 /** An engine's bounds on where the history stops being linearizable. */
-type Place = Pick<Refuted, 'byRank' | 'orderBefore' | 'provenRank'>;
+type ViolationBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'>;
 
 /** A legal order, as rows of a table that may hold only a prefix of the history. */
 interface Order {
@@ -116,16 +116,16 @@ function rowOf(table: Table, completions: Int32Array, count: number): number {
 }
 
 /** Samples the states in which legal orders of all but the last completion end. */
-function* lastStates(
+function* findFinalStates(
   table: Table,
   end: number,
   model: Model,
   budget: Budget,
 ): Generator<Slice, readonly Json[]> {
-  if (end > ENDS_EVENTS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
-  const prefix = prefixOf(table, end, model);
-  const problem = compile(prefix, model);
-  const search = new Search(problem, { isLookingAhead: false });
+  if (end > DETAILS_EVENTS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
+  const prefix = takePrefix(table, end, model);
+  const problem = compileSearchProblem(prefix, model);
+  const search = new WglSearch(problem, { isLookingAhead: false });
   // These states are only illustrative, so the search is short. Computed states make steps slowest.
   const steps = problem.values === undefined ? 50 : 2_000;
   for (let slice = 0; slice < 5; slice++) {
@@ -135,14 +135,14 @@ function* lastStates(
   }
   const states: Json[] = [];
   for (const order of search.ends) {
-    const replaying = replay({ table: prefix, rows: rowsOf(problem, order) }, model);
+    const replaying = replay({ table: prefix, rows: toRows(problem, order) }, model);
     const replayed = yield* within(withGrace(budget), replaying);
     if (replayed !== undefined) states.push(replayed.result);
   }
   return states;
 }
 
-function* describe(parts: {
+function* describeStuck(options: {
   readonly table: Table;
   /** The row of the stuck operation. Operations that complete later count as pending. */
   readonly row: number;
@@ -150,20 +150,20 @@ function* describe(parts: {
   readonly states: readonly Json[];
   readonly isExact: boolean;
   readonly model: Model;
-  readonly effort: Effort;
+  readonly effort: WorkBudget;
 }): Generator<Slice, Stuck> {
-  const { table, row, isExact, model, effort } = parts;
+  const { table, row, isExact, model, effort } = options;
   const operation = table.operation(row);
   const phrases = new Phrases(table.columns);
-  const reached = parts.order && (yield* effort.complete(replay(parts.order, model)));
-  const order = reached === undefined ? undefined : parts.order;
+  const reached = options.order && (yield* effort.complete(replay(options.order, model)));
+  const order = reached === undefined ? undefined : options.order;
   const state = reached === undefined ? model.initial : reached;
   // Without an order, the state is known only if no operation had completed earlier.
   const isKnown = order !== undefined || isFirstCompletion(table, row);
   const reject = (each: Operation): string | undefined =>
     isKnown && !effort.isOverdue ? rejection(state, each, model, phrases) : undefined;
   const rows = order?.rows ?? new Int32Array(0);
-  const states = [state, ...parts.states].filter(
+  const states = [state, ...options.states].filter(
     (each, i, all) => all.findIndex((other) => sameJson(each, other)) === i,
   );
   yield 'running';
@@ -176,7 +176,7 @@ function* describe(parts: {
     rejection: reject(operation),
     states,
     candidates: yield* candidates({ table, row, order, model, reject }),
-    note: noteOn(table, row, model, phrases),
+    note: explainUnwrittenValue(table, row, model, phrases),
   };
 }
 
@@ -185,14 +185,14 @@ function isFirstCompletion(table: Table, row: number): boolean {
 }
 
 /** Returns the operations concurrent with the stuck one. Later completions count as pending. */
-function* candidates(parts: {
+function* candidates(options: {
   readonly table: Table;
   readonly row: number;
   readonly order: Order | undefined;
   readonly model: Model;
   readonly reject: (operation: Operation) => string | undefined;
 }): Generator<Slice, readonly Candidate[]> {
-  const { table, row, order, model, reject } = parts;
+  const { table, row, order, model, reject } = options;
   const { invoke, return: returns } = table;
   const end = returns[row] as number;
   const concurrent: Operation[] = [];
@@ -217,12 +217,17 @@ function* candidates(parts: {
 }
 
 /** Returns a note if the observed value was never written, or only after it was observed. */
-function noteOn(table: Table, row: number, model: Model, phrases: Phrases): string | undefined {
+function explainUnwrittenValue(
+  table: Table,
+  row: number,
+  model: Model,
+  phrases: Phrases,
+): string | undefined {
   const cursor = new Cursor(table.columns);
   const required = model.overwrite?.(cursor.at(row))?.requires;
   if (required === undefined || sameJson(required, model.initial)) return undefined;
   const end = table.return[row] as number;
-  if (end > ENDS_EVENTS_MAX) return undefined;
+  if (end > DETAILS_EVENTS_MAX) return undefined;
   for (let each = 0; each < table.size && (table.invoke[each] as number) < end; each++) {
     if (model.isReadOnly(cursor.at(each))) continue;
     const effect = model.overwrite?.(cursor);
@@ -230,12 +235,12 @@ function noteOn(table: Table, row: number, model: Model, phrases: Phrases): stri
     if (effect === undefined) return undefined;
     if (effect.produces !== undefined && sameJson(effect.produces, required)) return undefined;
   }
-  const refused = new WholeHistory(table, model).refused(
+  const failed = new WholeHistory(table, model).failedOperations(
     (each) => sameJson(model.overwrite?.(each)?.produces ?? null, required),
     { until: table.columns.return[row] as number },
   );
-  return refused.length > 0
-    ? onlyRefused(refused, phrases, show(required))
+  return failed.length > 0
+    ? formatOnlyFailedWriters(failed, phrases, show(required))
     : `no write of ${show(required)} had been invoked by then`;
 }
 
@@ -262,7 +267,7 @@ function* replay({ table, rows }: Order, model: Model): Generator<Slice, Json> {
       if (i === 0) return model.initial;
     }
   }
-  const object = replayOf(model);
+  const object = createReplay(model);
   for (let i = 0; i < rows.length; i++) {
     if ((i + 1) % REPLAYED_PER_SLICE === 0) yield 'running';
     object.apply(cursor.at(rows[i] as number));
@@ -270,6 +275,6 @@ function* replay({ table, rows }: Order, model: Model): Generator<Slice, Json> {
   return object.state();
 }
 
-export function idsOf(table: Table, rows: Int32Array): Int32Array {
+export function rowsToIds(table: Table, rows: Int32Array): Int32Array {
   return rows.map((row) => table.id(row));
 }

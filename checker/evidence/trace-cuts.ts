@@ -1,17 +1,17 @@
 import type { Slice } from '../engines/run.ts';
 import type { Table } from '../history/table.ts';
-import { Configurations, type Cut } from './configurations.ts';
-import type { Effort } from './effort.ts';
-import type { EffectStates } from './effect-states.ts';
+import { ConfigurationTracker, type Cut } from './configurations.ts';
+import type { WorkBudget } from './work-budget.ts';
+import type { StateGraph } from './state-graph.ts';
 
 /** The maximum number of cuts to keep. The latest are kept. */
-const KEPT = 64;
+const CUTS_MAX = 64;
 /** An object with more states or effects is tracked only from the start of its history. */
 const STATES_MAX = 64;
 const EFFECTS_MAX = 256;
 
 /** An inclusive range of event ranks in which to look for cuts. */
-export interface Stretch {
+export interface RankRange {
   readonly first: number;
   readonly last: number;
 }
@@ -27,42 +27,42 @@ export interface Stretch {
  */
 export function* traceCuts(
   table: Table,
-  states: EffectStates,
-  { first, last }: Stretch,
-  effort: Effort,
+  states: StateGraph,
+  { first, last }: RankRange,
+  effort: WorkBudget,
 ): Generator<Slice, readonly Cut[]> {
-  const trace = new Trace(table, states);
-  const isBegun = first === 0 || trace.beginInTheMiddle(first);
+  const trace = new CutTracker(table, states);
+  const isStarted = first === 0 || trace.startMidHistory(first);
   effort.spend(states.takeWork());
   const cuts: Cut[] = [];
-  if (!isBegun) return cuts;
+  if (!isStarted) return cuts;
   for (let rank = first; rank <= last; rank++) {
     if ((rank & 0xff) === 0xff) yield 'running';
-    const isFollowed = trace.follow(table.events[rank] as number);
+    const isFollowed = trace.handleEvent(table.events[rank] as number);
     effort.spend(states.takeWork());
-    if (!isFollowed || effort.isSpent) break;
+    if (!isFollowed || effort.isExhausted) break;
     const cut = trace.cut(rank + 1);
     if (cut === undefined) continue;
     cuts.push(cut);
-    if (cuts.length > KEPT) cuts.shift();
+    if (cuts.length > CUTS_MAX) cuts.shift();
   }
   return cuts;
 }
 
-class Trace {
+class CutTracker {
   readonly #table: Table;
-  readonly #states: EffectStates;
-  readonly #configurations: Configurations;
+  readonly #states: StateGraph;
+  readonly #configurations: ConfigurationTracker;
   #hasCompleted = false;
 
-  constructor(table: Table, states: EffectStates) {
+  constructor(table: Table, states: StateGraph) {
     this.#table = table;
     this.#states = states;
-    this.#configurations = new Configurations(states);
+    this.#configurations = new ConfigurationTracker(states);
   }
 
   /** Handles an event. Returns false if too many configurations are possible, or none. */
-  follow(event: number): boolean {
+  handleEvent(event: number): boolean {
     this.#hasCompleted = (event & 1) === 1;
     return this.#hasCompleted
       ? this.#configurations.complete(event >>> 1)
@@ -75,9 +75,9 @@ class Trace {
    */
   cut(rank: number): Cut | undefined {
     if (!this.#hasCompleted) return undefined;
-    const state = this.#configurations.agreed();
+    const state = this.#configurations.agreedState();
     if (state === undefined) return undefined;
-    return { rank, state: this.#states.value(state), ...this.#configurations.rest() };
+    return { rank, state: this.#states.value(state), ...this.#configurations.pendingOperations() };
   }
 
   #invoke(row: number): boolean {
@@ -88,13 +88,13 @@ class Trace {
   }
 
   /** Starts mid-history. Returns false if there are too many states or pending operations. */
-  beginInTheMiddle(first: number): boolean {
-    if (!this.#states.close(STATES_MAX, EFFECTS_MAX)) return false;
+  startMidHistory(first: number): boolean {
+    if (!this.#states.enumerateStates(STATES_MAX, EFFECTS_MAX)) return false;
     const { invoke, return: returns, size } = this.#table;
     for (let row = 0; row < size && (invoke[row] as number) < first; row++) {
       if ((returns[row] as number) >= first && !this.#invoke(row)) return false;
     }
-    this.#configurations.forget(this.#states.count);
+    this.#configurations.resetToUnknown(this.#states.count);
     return true;
   }
 }

@@ -1,7 +1,7 @@
-import { finish, type Slice } from '../engines/run.ts';
+import { runToCompletion, type Slice } from '../engines/run.ts';
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { replayOf } from '../models/replay.ts';
+import { createReplay } from '../models/replay.ts';
 import { Cursor, Table } from '../history/table.ts';
 
 /** The number of operations replayed between yields. It is low because large states are slow. */
@@ -23,7 +23,7 @@ export function verifyWitness(
   order: ArrayLike<number>,
 ): string | undefined {
   const table = history instanceof Table ? history : Table.of(history);
-  return finish(verifyInSlices(table, model, order));
+  return runToCompletion(verifyInSlices(table, model, order));
 }
 
 /** Like `verifyWitness`, but yields periodically so that the caller can enforce a deadline. */
@@ -34,10 +34,10 @@ export function* verifyInSlices(
 ): Generator<Slice, string | undefined> {
   const placed = new Uint8Array(table.size);
   const operation = new Cursor(table.columns);
-  const object = replayOf(model);
+  const object = createReplay(model);
   let latestInvoke = -Infinity;
   let near = 0;
-  const place = (id: number): string | undefined => {
+  const replayOne = (id: number): string | undefined => {
     const row = table.rowOf(id, near);
     if (row === undefined || placed[row] === 1) {
       return `operation ${id} is unknown or appears twice in the witness`;
@@ -59,15 +59,15 @@ export function* verifyInSlices(
     return undefined;
   };
   // The loop is in a plain function, because V8 optimizes loops in generators later.
-  const placeSlice = (from: number): string | undefined => {
+  const replaySlice = (from: number): string | undefined => {
     const to = Math.min(order.length, from + REPLAYED_PER_SLICE);
     let wrong: string | undefined;
-    for (let i = from; i < to && wrong === undefined; i++) wrong = place(order[i] as number);
+    for (let i = from; i < to && wrong === undefined; i++) wrong = replayOne(order[i] as number);
     return wrong;
   };
   for (let from = 0; from < order.length; from += REPLAYED_PER_SLICE) {
     if (from > 0) yield 'running';
-    const wrong = placeSlice(from);
+    const wrong = replaySlice(from);
     if (wrong !== undefined) return wrong;
   }
   const missing = placed.findIndex((isPlaced, row) => isPlaced === 0 && table.isCompleted(row));

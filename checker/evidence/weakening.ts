@@ -1,9 +1,9 @@
 import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/wgl/problem.ts';
+import { NO_VALUE, collectOverwrites, type Overwrites } from '../engines/wgl/problem.ts';
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, NEVER, Table } from '../history/table.ts';
-import { madeInside, mattersInside } from './matters.ts';
+import { findRelevantProducers, findRelevantMutations } from './relevance.ts';
 
 /**
  * A history in which only some operations are *strong*, that is, keep their recorded outcomes. All
@@ -11,7 +11,7 @@ import { madeInside, mattersInside } from './matters.ts';
  * effect once, at any time after its invocation, or never. Weakening only adds legal orders: every
  * legal order of the history stays legal without its weak reads, because reads change nothing.
  */
-export class Weakening {
+export class WeakenedHistory {
   readonly table: Table;
   readonly model: Model;
   readonly #overwrites: Overwrites | undefined;
@@ -23,7 +23,7 @@ export class Weakening {
   constructor(table: Table, model: Model) {
     this.table = table;
     this.model = model;
-    this.#overwrites = overwritesOf(table, model);
+    this.#overwrites = collectOverwrites(table, model);
     this.#isReadOnly = this.#overwrites?.isReadOnly ?? readOnlyRows(table, model);
     this.#isTaken = new Uint8Array(table.size);
   }
@@ -38,14 +38,16 @@ export class Weakening {
    *
    * @param strong - ascending rows of completed operations
    */
-  mattering(strong: readonly number[]): number[] {
+  relevantWeakRows(strong: readonly number[]): number[] {
     let end = -1;
     for (const row of strong) {
       this.#isTaken[row] = 1;
       end = Math.max(end, this.table.return[row] as number);
     }
     const weak =
-      this.#overwrites === undefined ? this.#inside(strong, end) : this.#closed(strong, end);
+      this.#overwrites === undefined
+        ? this.#relevantMutations(strong, end)
+        : this.#relevantWrites(strong, end);
     for (const row of strong) this.#isTaken[row] = 0;
     for (const row of weak) this.#isTaken[row] = 0;
     return weak.sort((a, b) => a - b);
@@ -55,9 +57,9 @@ export class Weakening {
    * Returns the relevant weak operations that could have produced a value that a strong one saw. An
    * explanation needs them to claim that no other operation wrote the value.
    */
-  direct(strong: readonly number[], weak: readonly number[]): readonly number[] {
+  directProducers(strong: readonly number[], weak: readonly number[]): readonly number[] {
     const overwrites = this.#overwrites;
-    if (overwrites === undefined) return madeInside(this.table, this.model, weak);
+    if (overwrites === undefined) return findRelevantProducers(this.table, this.model, weak);
     const required = new Set(strong.map((row) => overwrites.requires[row] as number));
     required.delete(NO_VALUE);
     return weak.filter((row) => required.has(overwrites.produces[row] as number));
@@ -69,7 +71,7 @@ export class Weakening {
   }
 
   /** Returns the history of only these operations, with unknown outcomes for the weak ones. */
-  tableOf(strong: readonly number[], weak: readonly number[]): Table {
+  selectTable(strong: readonly number[], weak: readonly number[]): Table {
     const rows = [...strong, ...weak].sort((a, b) => a - b);
     for (const row of weak) this.#isTaken[row] = 1;
     const table = this.table.select(rows, (row) => this.#isTaken[row] === 1);
@@ -83,14 +85,14 @@ export class Weakening {
    * operations never makes more weak ones relevant. Returns undefined if the history would not
    * shrink by half.
    */
-  narrowed(
+  narrow(
     strong: readonly number[],
-  ): { weakening: Weakening; rows: readonly number[] } | undefined {
+  ): { weakening: WeakenedHistory; rows: readonly number[] } | undefined {
     if (this.#overwrites === undefined) return undefined;
-    const chosen = new Set([...strong, ...this.mattering(strong)]);
+    const chosen = new Set([...strong, ...this.relevantWeakRows(strong)]);
     const rows = [...chosen].sort((a, b) => a - b);
     if (rows.length * 2 > this.table.size) return undefined;
-    return { weakening: new Weakening(this.table.select(rows), this.model), rows };
+    return { weakening: new WeakenedHistory(this.table.select(rows), this.model), rows };
   }
 
   /**
@@ -98,7 +100,7 @@ export class Weakening {
    * that a strong operation requires, or may end a state that it forbids. Their own requirements
    * are added transitively. `findRelevantCrashed` in engines/wgl/problem.ts has the proof.
    */
-  #closed(strong: readonly number[], end: number): number[] {
+  #relevantWrites(strong: readonly number[], end: number): number[] {
     const { requires, forbids, produces, isReadOnly } = this.#overwrites as Overwrites;
     const { invoke, size } = this.table;
     const required = new Set<number>();
@@ -128,7 +130,7 @@ export class Weakening {
       if (leaves || required.has(produces[row] as number)) take(row);
     }
     for (let value = open.pop(); value !== undefined; value = open.pop()) {
-      const { numbers, first, next } = (this.#producers ??= producersOf(produces));
+      const { numbers, first, next } = (this.#producers ??= indexProducers(produces));
       for (let row = first[numbers.get(value)] ?? NONE; row !== NONE; row = next[row] as number) {
         if (isLeft(row)) take(row);
       }
@@ -136,13 +138,13 @@ export class Weakening {
     return found;
   }
 
-  #inside(strong: readonly number[], end: number): number[] {
+  #relevantMutations(strong: readonly number[], end: number): number[] {
     const weak: number[] = [];
     const { invoke, size } = this.table;
     for (let row = 0; row < size && (invoke[row] as number) < end; row++) {
       if (this.#isReadOnly[row] === 0 && this.#isTaken[row] === 0) weak.push(row);
     }
-    return mattersInside(this.table, this.model, strong, weak);
+    return findRelevantMutations(this.table, this.model, strong, weak);
   }
 }
 
@@ -153,7 +155,7 @@ interface Producers {
   readonly next: Int32Array;
 }
 
-function producersOf(produces: Int32Array): Producers {
+function indexProducers(produces: Int32Array): Producers {
   const numbers = new Numbering([produces], NO_VALUE);
   const first = new Int32Array(produces.length).fill(NONE);
   const next = new Int32Array(produces.length);
@@ -182,7 +184,7 @@ export function asOpen(operation: Operation): Operation {
 }
 
 /** Returns the history before the rank `end`. Operations that complete later are pending. */
-export function prefixOf(table: Table, end: number, model: Model): Table {
+export function takePrefix(table: Table, end: number, model: Model): Table {
   const cursor = new Cursor(table.columns);
   const rows: number[] = [];
   for (let row = 0; row < table.size && (table.invoke[row] as number) < end; row++) {

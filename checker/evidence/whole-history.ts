@@ -1,6 +1,6 @@
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { refusedOn } from '../history/failed.ts';
+import { failedRowsOfKey } from '../history/failed.ts';
 import { asOpen } from './weakening.ts';
 import { ABSENT, Cursor, type Columns, type Table } from '../history/table.ts';
 
@@ -21,7 +21,7 @@ export class WholeHistory {
    * Yields the operations invoked before the position `until` that may have taken effect, in
    * invocation order. The same cursor object is reused for all of them.
    */
-  *begun(until: number): Generator<Cursor> {
+  *invokedBefore(until: number): Generator<Cursor> {
     const { size, invoke } = this.#columns;
     const cursor = new Cursor(this.#columns);
     for (let row = 0; row < size && (invoke[row] as number) < until; row++) yield cursor.at(row);
@@ -33,25 +33,25 @@ export class WholeHistory {
    *
    * @param matches - a filter, which sees each operation with an unknown outcome
    */
-  refused(
-    isMeant: (operation: Operation) => boolean,
+  failedOperations(
+    matches: (operation: Operation) => boolean,
     { from = 0, until }: { readonly from?: number | undefined; readonly until: number },
   ): readonly Operation[] {
     const found: Operation[] = [];
-    for (const each of this.begun(until)) {
+    for (const each of this.invokedBefore(until)) {
       if (each.applied || each.invoke < from) continue;
-      if (isMeant(asOpen(each.copy()))) found.push(each.copy());
+      if (matches(asOpen(each.copy()))) found.push(each.copy());
     }
-    const { refused } = this.#columns;
-    if (refused === undefined) return found;
-    const cursor = new Cursor(refused);
-    for (const row of refusedOn(refused, this.#columns.key[0] ?? ABSENT)) {
-      const at = refused.invoke[row] as number;
+    const { refused: failedOperations } = this.#columns;
+    if (failedOperations === undefined) return found;
+    const cursor = new Cursor(failedOperations);
+    for (const row of failedRowsOfKey(failedOperations, this.#columns.key[0] ?? ABSENT)) {
+      const at = failedOperations.invoke[row] as number;
       if (at < from) continue;
       if (at >= until) break;
       // Failed operations have not been validated against the model yet.
       const isKnown = this.#model.malformed(cursor.at(row)) === undefined;
-      if (isKnown && isMeant(cursor)) found.push(cursor.copy());
+      if (isKnown && matches(cursor)) found.push(cursor.copy());
     }
     return found.sort((a, b) => a.id - b.id);
   }

@@ -11,15 +11,15 @@ import {
 import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 const NEWLINE = 10;
-const BEHIND_THE_END = 'unexpected text after the end of the history';
+const TRAILING_TEXT_MESSAGE = 'unexpected text after the end of the history';
 /** The characters that affect nesting. Inside brackets, all others are left to the parser. */
-const MEANS_SOMETHING = flagsOf('\n;"\\()[]{}#');
-const IS_BLANK = flagsOf(' ,\t\n\v\f\r');
+const IS_STRUCTURAL = buildCharacterTable('\n;"\\()[]{}#');
+const IS_WHITESPACE = buildCharacterTable(' ,\t\n\v\f\r');
 /** The characters that end a number or a symbol. */
-const ENDS_WORD = flagsOf(' ,\t\n\v\f\r;"()[]{}\\');
+const ENDS_TOKEN = buildCharacterTable(' ,\t\n\v\f\r;"()[]{}\\');
 
 /** The lexical context of the next character. */
-type Place =
+type LexerState =
   | 'value'
   /** A number, symbol or character literal outside brackets. */
   | 'word'
@@ -33,7 +33,7 @@ type Place =
   | 'unreadable';
 
 /** A syntax error with its position, thrown to stop reading. */
-class Misplaced extends Error {
+class PositionedError extends Error {
   readonly error: InputError;
 
   constructor(message: string, { line, column }: Position) {
@@ -54,10 +54,10 @@ export class BracketReader implements EntryReader {
   #text = '';
   #at = 0;
   /** The entry's text from earlier chunks. It is read only once, since that forces a copy. */
-  #held = '';
+  #buffered = '';
   /** The offset in the chunk at which the entry starts or continues. */
   #from = 0;
-  #place: Place = 'value';
+  #state: LexerState = 'value';
   /** The start of the current entry; undefined between entries. */
   #begin: Position | undefined;
   #depth = 0;
@@ -69,7 +69,7 @@ export class BracketReader implements EntryReader {
   #opening: string | undefined;
   /** The bracket that closes the outer list of entries; undefined outside such a list. */
   #close: string | undefined;
-  #hasBegun = false;
+  #hasStarted = false;
   #isOver = false;
   /** The start of a second outer list, if the file has one. */
   #second: Position | undefined;
@@ -85,11 +85,11 @@ export class BracketReader implements EntryReader {
   }
 
   get isBetween(): boolean {
-    return this.#begin === undefined && this.#place === 'value' && !this.#isOver;
+    return this.#begin === undefined && this.#state === 'value' && !this.#isOver;
   }
 
   skipLine(): void {
-    this.#hasBegun = true;
+    this.#hasStarted = true;
     this.#line++;
     this.#lineBegin = 0;
   }
@@ -102,16 +102,16 @@ export class BracketReader implements EntryReader {
     try {
       this.#read(entries);
     } catch (error) {
-      if (!(error instanceof Misplaced)) throw error;
+      if (!(error instanceof PositionedError)) throw error;
       return { entries, error: error.error };
     }
     this.#lineBegin -= text.length;
     this.#at = 0;
     if (this.#begin === undefined) return { entries };
-    this.#held += text.slice(this.#from);
-    if (this.#held.length <= LINE_BYTES_MAX) return { entries };
+    this.#buffered += text.slice(this.#from);
+    if (this.#buffered.length <= LINE_BYTES_MAX) return { entries };
     const message = `an entry is longer than ${LINE_BYTES_MAX} characters, expected one operation`;
-    return { entries, error: new Misplaced(message, this.#begin).error };
+    return { entries, error: new PositionedError(message, this.#begin).error };
   }
 
   end(): Entries {
@@ -121,19 +121,23 @@ export class BracketReader implements EntryReader {
     if (last.error !== undefined) return last;
     if (this.#opening !== undefined) this.#open(this.#opening);
     const isOpen =
-      this.#begin !== undefined || this.#place !== 'value' || this.#close !== undefined;
+      this.#begin !== undefined || this.#state !== 'value' || this.#close !== undefined;
     if (!isOpen && this.#second !== undefined) {
-      return { ...last, error: new Misplaced(BEHIND_THE_END, this.#second).error, flaw: 'joined' };
+      return {
+        ...last,
+        error: new PositionedError(TRAILING_TEXT_MESSAGE, this.#second).error,
+        flaw: 'joined',
+      };
     }
     if (!isOpen) return last;
     const what =
       this.#begin === undefined ? `the closing "${this.#close}"` : 'the end of this entry';
     const message = `the input ends before ${what}`;
-    const { error } = new Misplaced(message, this.#begin ?? end);
+    const { error } = new PositionedError(message, this.#begin ?? end);
     // An entry that began in an earlier line, or after another entry, may have swallowed whole entries.
     const isTorn =
       this.#begin === undefined ||
-      this.#held.lastIndexOf('{') === 0 ||
+      this.#buffered.lastIndexOf('{') === 0 ||
       (this.#begin.line === end.line && this.#previousLine < end.line);
     return isTorn ? { ...last, error, flaw: 'torn' } : { ...last, error };
   }
@@ -142,31 +146,31 @@ export class BracketReader implements EntryReader {
     const text = this.#text;
     for (; this.#at < text.length; this.#at++) {
       const code = text.charCodeAt(this.#at);
-      const isPlain = code >= 128 || MEANS_SOMETHING[code] === 0;
-      if (isPlain && this.#place === 'value' && this.#depth > 0 && this.#opening === undefined) {
+      const isPlain = code >= 128 || IS_STRUCTURAL[code] === 0;
+      if (isPlain && this.#state === 'value' && this.#depth > 0 && this.#opening === undefined) {
         continue;
       }
-      this.#look(text[this.#at] ?? '', entries);
+      this.#consume(text[this.#at] ?? '', entries);
       if (code !== NEWLINE) continue;
       this.#line++;
       this.#lineBegin = this.#at + 1;
     }
   }
 
-  #look(character: string, entries: Entry[]): void {
-    switch (this.#place) {
+  #consume(character: string, entries: Entry[]): void {
+    switch (this.#state) {
       case 'text':
         if (character === '"') this.#endValue(this.#at + 1, entries);
-        else if (character === '\\') this.#place = 'string escape';
+        else if (character === '\\') this.#state = 'string escape';
         break;
       case 'comment':
-        if (character === '\n') this.#place = 'value';
+        if (character === '\n') this.#state = 'value';
         break;
       case 'string escape':
-        this.#place = 'text';
+        this.#state = 'text';
         break;
       case 'character':
-        this.#place = this.#depth > 0 ? 'value' : 'word';
+        this.#state = this.#depth > 0 ? 'value' : 'word';
         break;
       case 'unreadable':
         if (character === '<') this.#angles++;
@@ -174,27 +178,27 @@ export class BracketReader implements EntryReader {
         break;
       case 'word':
       case 'tag':
-        if (!isAmong(ENDS_WORD, character)) break;
-        if (this.#place === 'word') this.#endValue(this.#at, entries);
-        this.#place = 'value';
+        if (!isInTable(ENDS_TOKEN, character)) break;
+        if (this.#state === 'word') this.#endValue(this.#at, entries);
+        this.#state = 'value';
         this.#readValue(character, entries);
         break;
       case 'behind #':
-        this.#place = 'value';
+        this.#state = 'value';
         this.#readDispatched(character, entries);
         break;
       case 'value':
         this.#readValue(character, entries);
         break;
       default:
-        assertNever(this.#place);
+        assertNever(this.#state);
     }
   }
 
   #readValue(character: string, entries: Entry[]): void {
-    if (isAmong(IS_BLANK, character)) return;
+    if (isInTable(IS_WHITESPACE, character)) return;
     if (character === ';') {
-      this.#place = 'comment';
+      this.#state = 'comment';
       return;
     }
     if (this.#opening !== undefined) {
@@ -209,22 +213,22 @@ export class BracketReader implements EntryReader {
     const isFirst = this.#begin === undefined;
     if (this.#isOver && character === '[') {
       this.#second ??= this.#position();
-      [this.#isOver, this.#hasBegun] = [false, false];
+      [this.#isOver, this.#hasStarted] = [false, false];
     }
     if (isFirst) this.#beginEntry();
     switch (character) {
       case '"':
-        this.#place = 'text';
+        this.#state = 'text';
         break;
       case '\\':
-        this.#place = 'character';
+        this.#state = 'character';
         break;
       case '#':
-        if (!this.#isWithinWord()) this.#place = 'behind #';
+        if (!this.#isWithinWord()) this.#state = 'behind #';
         break;
       case '(':
       case '[':
-        if (isFirst && !this.#hasBegun) this.#opening = character === '(' ? ')' : ']';
+        if (isFirst && !this.#hasStarted) this.#opening = character === '(' ? ')' : ']';
         this.#depth++;
         break;
       case '{':
@@ -240,44 +244,45 @@ export class BracketReader implements EntryReader {
       case '@':
         break;
       default:
-        if (this.#depth === 0) this.#place = 'word';
+        if (this.#depth === 0) this.#state = 'word';
     }
   }
 
   /** Whether a `#` inside brackets is part of a symbol, judging by the previous character. */
   #isWithinWord(): boolean {
-    const before = this.#at === 0 ? this.#held.at(-1) : this.#text[this.#at - 1];
-    return this.#depth > 0 && before !== undefined && !isAmong(ENDS_WORD, before);
+    const before = this.#at === 0 ? this.#buffered.at(-1) : this.#text[this.#at - 1];
+    return this.#depth > 0 && before !== undefined && !isInTable(ENDS_TOKEN, before);
   }
 
   #readDispatched(character: string, entries: Entry[]): void {
-    const isFirst = this.#held.length + this.#at - this.#from === 1;
+    const isFirst = this.#buffered.length + this.#at - this.#from === 1;
     switch (character) {
       case '_':
         // A `#_` form at the start of an entry is an entry of its own, which the parser discards.
         if (this.#depth === 0 && !isFirst) this.#missing++;
         break;
       case '!':
-        this.#place = 'comment';
+        this.#state = 'comment';
         if (isFirst) this.#begin = undefined;
         break;
       case '<':
-        this.#place = 'unreadable';
+        this.#state = 'unreadable';
         this.#angles = 1;
         break;
       case '#':
       case "'":
-        if (this.#depth === 0) this.#place = 'word';
+        if (this.#depth === 0) this.#state = 'word';
         break;
       default:
-        if (character === '^' || isAmong(ENDS_WORD, character)) this.#readValue(character, entries);
-        else if (this.#depth === 0) this.#place = 'tag';
+        if (character === '^' || isInTable(ENDS_TOKEN, character))
+          this.#readValue(character, entries);
+        else if (this.#depth === 0) this.#state = 'tag';
     }
   }
 
   #beginEntry(): void {
     const position = this.#position();
-    if (this.#isOver) throw new Misplaced(BEHIND_THE_END, position);
+    if (this.#isOver) throw new PositionedError(TRAILING_TEXT_MESSAGE, position);
     this.#begin = position;
     this.#from = this.#at;
     this.#missing = 1;
@@ -287,9 +292,9 @@ export class BracketReader implements EntryReader {
   #open(close: string): void {
     this.#begin = undefined;
     this.#opening = undefined;
-    this.#held = '';
+    this.#buffered = '';
     this.#depth = 0;
-    this.#hasBegun = true;
+    this.#hasStarted = true;
     this.#close = close;
   }
 
@@ -300,31 +305,31 @@ export class BracketReader implements EntryReader {
     }
     if (this.#begin !== undefined) this.#endEntry(this.#at, entries);
     if (character !== this.#close) {
-      throw new Misplaced(`unmatched "${character}"`, this.#position());
+      throw new PositionedError(`unmatched "${character}"`, this.#position());
     }
     this.#close = undefined;
     this.#isOver = true;
   }
 
   #endValue(end: number, entries: Entry[]): void {
-    this.#place = 'value';
+    this.#state = 'value';
     if (this.#depth === 0 && --this.#missing === 0) this.#endEntry(end, entries);
   }
 
   #endEntry(end: number, entries: Entry[]): void {
     const begin = defined(this.#begin, 'the start of the entry');
-    const text = this.#held + this.#text.slice(this.#from, end);
+    const text = this.#buffered + this.#text.slice(this.#from, end);
     this.#begin = undefined;
-    this.#held = '';
+    this.#buffered = '';
     this.#previousLine = this.#line;
     try {
       const value = this.#parse(text);
       if (value === undefined) return;
-      this.#hasBegun = true;
+      this.#hasStarted = true;
       entries.push({ value, ...begin });
     } catch (error) {
       if (!(error instanceof EntryError)) throw error;
-      throw new Misplaced(error.message, placeWithin(text, error.at, begin));
+      throw new PositionedError(error.message, positionWithin(text, error.at, begin));
     }
   }
 
@@ -334,7 +339,7 @@ export class BracketReader implements EntryReader {
 }
 
 /** Returns the file position of offset `at` in a text that starts at the given position. */
-function placeWithin(text: string, at: number, { line, column }: Position): Position {
+function positionWithin(text: string, at: number, { line, column }: Position): Position {
   const lines = text.slice(0, at).split('\n');
   const before = lines.at(-1)?.length ?? 0;
   return lines.length === 1
@@ -342,12 +347,12 @@ function placeWithin(text: string, at: number, { line, column }: Position): Posi
     : { line: line + lines.length - 1, column: before + 1 };
 }
 
-function flagsOf(characters: string): Uint8Array {
+function buildCharacterTable(characters: string): Uint8Array {
   return Uint8Array.from({ length: 128 }, (_, code) =>
     characters.includes(String.fromCharCode(code)) ? 1 : 0,
   );
 }
 
-function isAmong(flags: Uint8Array, character: string): boolean {
+function isInTable(flags: Uint8Array, character: string): boolean {
   return flags[character.charCodeAt(0)] === 1;
 }

@@ -1,20 +1,20 @@
 import { ColumnPairing } from '../history/column-pairing.ts';
 import { completionsOf, type Completions } from './completions.ts';
-import { inOrder, type EventOrder } from './event-order.ts';
-import { EdnColumns } from './edn/edn-columns.ts';
+import { orderEvents, type EventOrder } from './event-order.ts';
+import { EdnColumnReader } from './edn/edn-columns.ts';
 import {
-  finished,
-  told,
+  finishColumns,
+  toColumnError,
   type ColumnError,
   type ColumnReader,
   type ColumnResult,
 } from './column-result.ts';
 import type { HistoryReader } from './history-reader.ts';
 import { openHistory, type FormatName, type ReadOptions } from './formats.ts';
-import type { Clock } from './instants.ts';
-import { JsonColumns } from './json/json-columns.ts';
+import type { Clock } from './timestamps.ts';
+import { JsonColumnReader } from './json/json-columns.ts';
 import { HistoryScanner, type ScanOptions } from './json/scan.ts';
-import { TableColumns } from './csv/table-columns.ts';
+import { CsvColumnReader } from './csv/table-columns.ts';
 
 /** Opens a streaming reader that parses a history file of any format into columns. */
 export function openColumns(
@@ -22,15 +22,16 @@ export function openColumns(
   reading: ReadOptions,
   options: ScanOptions = {},
 ): ColumnReader {
-  if (format === 'jsonl' && isStrict(reading)) return new OwnColumns(options);
+  if (format === 'jsonl' && isStrict(reading)) return new NativeColumnReader(options);
   if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {
-    return new JsonColumns(format, reading, options);
+    return new JsonColumnReader(format, reading, options);
   }
-  if (format === 'edn' && reading.mapping === undefined) return new EdnColumns(reading, options);
+  if (format === 'edn' && reading.mapping === undefined)
+    return new EdnColumnReader(reading, options);
   const isOfObjects = (reading.initial ?? null) === null;
   if (format === 'csv' && isOfObjects && completionsOf(format, reading) === undefined)
-    return new TableColumns(reading, options);
-  return new ForeignColumns(format, reading, options);
+    return new CsvColumnReader(reading, options);
+  return new ForeignColumnReader(format, reading, options);
 }
 
 /** Whether the options leave Gong's format as it is defined, so that its strict reader applies. */
@@ -40,9 +41,9 @@ export function isStrict(reading: ReadOptions): boolean {
 }
 
 /** Gong's runs count nanoseconds from the start of the run. */
-const OWN_CLOCK: Clock = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
+const NATIVE_CLOCK: Clock = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
 
-class OwnColumns implements ColumnReader {
+class NativeColumnReader implements ColumnReader {
   readonly #scanner: HistoryScanner;
 
   constructor(options: ScanOptions) {
@@ -56,12 +57,15 @@ class OwnColumns implements ColumnReader {
   finish(): ColumnResult {
     const scanned = this.#scanner.finish();
     if (!scanned.ok) return scanned;
-    const history = { lines: undefined, ...scanned.history, remarks: [], clock: OWN_CLOCK };
-    return { ok: true, history: inOrder(history, { infoPositions: this.#scanner.infoPositions }) };
+    const history = { lines: undefined, ...scanned.history, remarks: [], clock: NATIVE_CLOCK };
+    return {
+      ok: true,
+      history: orderEvents(history, { infoPositions: this.#scanner.infoPositions }),
+    };
   }
 }
 
-class ForeignColumns implements ColumnReader {
+class ForeignColumnReader implements ColumnReader {
   readonly #completions: Completions | undefined;
   readonly #pairing: ColumnPairing;
   readonly #reader: HistoryReader;
@@ -75,11 +79,11 @@ class ForeignColumns implements ColumnReader {
   }
 
   push(chunk: Uint8Array): ColumnError | undefined {
-    return told(this.#reader.push(chunk));
+    return toColumnError(this.#reader.push(chunk));
   }
 
   finish(isWhole?: boolean): ColumnResult {
-    return finished(this.#reader, this.#pairing, {
+    return finishColumns(this.#reader, this.#pairing, {
       isWhole,
       completions: this.#completions,
       order: this.#order,

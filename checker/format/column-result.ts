@@ -1,6 +1,6 @@
-import type { Clock } from './instants.ts';
+import type { Clock } from './timestamps.ts';
 import type { Completions } from './completions.ts';
-import { inOrder, type EventOrder } from './event-order.ts';
+import { orderEvents, type EventOrder } from './event-order.ts';
 import type { ColumnPairing } from '../history/column-pairing.ts';
 import type { HistoryReader, ReadError } from './history-reader.ts';
 import type { ScanError, ScannedHistory } from './json/scan.ts';
@@ -42,7 +42,7 @@ export interface ColumnReader {
   finish(isWhole?: boolean): ColumnResult;
 }
 
-export function told(error: ReadError | undefined): ColumnError | undefined {
+export function toColumnError(error: ReadError | undefined): ColumnError | undefined {
   if (error === undefined) return undefined;
   return { ...error, type: error.code === undefined ? 'line' : 'history' };
 }
@@ -57,13 +57,13 @@ export interface FinishOptions {
 }
 
 /** Finishes a reader that feeds `pairing`, and returns the history in columns. */
-export function finished(
+export function finishColumns(
   reader: HistoryReader,
   pairing: ColumnPairing,
   { isWhole, completions, order }: FinishOptions,
 ): ColumnResult {
   const { error: cause, history } = reader.endInColumns(isWhole);
-  const error = told(cause);
+  const error = toColumnError(cause);
   if (error !== undefined) return { ok: false, error };
   const { processNames } = reader;
   // A history with one record per operation is already sorted by time.
@@ -81,12 +81,12 @@ export function finished(
   const evidence = { order, isNumbered, infoPositions: pairing.infoPositions };
   return {
     ok: true,
-    history: hasTimes && !isOrdered ? inOrder(fromEarliest(whole), evidence) : whole,
+    history: hasTimes && !isOrdered ? orderEvents(shiftToEarliest(whole), evidence) : whole,
   };
 }
 
 /** Moves the time origin, in place, to the earliest event: in joined logs it may come late. */
-function fromEarliest(history: ReadColumns): ReadColumns {
+function shiftToEarliest(history: ReadColumns): ReadColumns {
   const { columns, clock, nemesis } = history;
   const all = columns.refused === undefined ? [columns] : [columns, columns.refused];
   const times = all.flatMap(({ invokeTime, returnTime }) => [invokeTime, returnTime]);

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Pairing, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { openColumns } from './column-reader.ts';
 import { completionsOf } from './completions.ts';
@@ -24,7 +24,12 @@ function read(format: FormatName, text: string, options: ReadOptions = {}): Read
 }
 
 /** Reads the text as `gong convert` does, in chunks of `size` bytes. */
-function converted(format: FormatName, text: string, options: ReadOptions, size: number): Read {
+function readByConversion(
+  format: FormatName,
+  text: string,
+  options: ReadOptions,
+  size: number,
+): Read {
   const completions = completionsOf(format, options);
   const settled = new SettledEvents(completions);
   const pairing = new Pairing();
@@ -45,8 +50,8 @@ function converted(format: FormatName, text: string, options: ReadOptions, size:
 }
 
 /** Returns the EDN for one invocation and its completion. */
-const one = (f: string, asked: string, done: string, type = 'ok'): string =>
-  `{:process 1, :type :invoke, :f :${f}, :value ${asked}}\n` +
+const ednOperation = (f: string, requested: string, done: string, type = 'ok'): string =>
+  `{:process 1, :type :invoke, :f :${f}, :value ${requested}}\n` +
   `{:process 1, :type :${type}, :f :${f}, :value ${done}}\n`;
 
 test.each<[string, string, string, Json]>([
@@ -61,8 +66,8 @@ test.each<[string, string, string, Json]>([
   ['cas', 'nil', '[0 2]', [0, 2]],
 ])(
   "%s invoked with %s and completed with %s writes the completion's value",
-  (f, asked, done, value) => {
-    const { operations, remarks } = read('edn', one(f, asked, done));
+  (f, requested, done, value) => {
+    const { operations, remarks } = read('edn', ednOperation(f, requested, done));
     expect(operations).toMatchObject([{ input: value, output: value }]);
     expect(remarks).toEqual([expect.stringContaining('(1, the first in line 2)')]);
   },
@@ -86,17 +91,19 @@ test.each([
   ['read', 'nil', '7'],
 ])(
   '%s invoked with %s keeps its input when the completion is the acknowledgement %s',
-  (f, asked, done) => {
-    const { operations, remarks } = read('edn', one(f, asked, done));
-    const [plain] = read('edn', one(f, asked, asked)).operations;
+  (f, requested, done) => {
+    const { operations, remarks } = read('edn', ednOperation(f, requested, done));
+    const [plain] = read('edn', ednOperation(f, requested, requested)).operations;
     expect(operations).toMatchObject([{ input: plain?.input ?? null }]);
     expect(remarks).toEqual([]);
   },
 );
 
 test('an info or fail completion does not change the written value', () => {
-  expect(read('edn', one('write', '1', '2', 'info')).operations).toMatchObject([{ input: 1 }]);
-  expect(read('edn', one('write', '1', '2', 'fail')).operations).toEqual([]);
+  expect(read('edn', ednOperation('write', '1', '2', 'info')).operations).toMatchObject([
+    { input: 1 },
+  ]);
+  expect(read('edn', ednOperation('write', '1', '2', 'fail')).operations).toEqual([]);
 });
 
 test("the completion's value also wins in Jepsen logs and history.txt, with independent keys", () => {
@@ -104,7 +111,7 @@ test("the completion's value also wins in Jepsen logs and history.txt, with inde
   const log = txt
     .replaceAll(/^/gm, 'INFO  jepsen.util - ')
     .slice(0, -'INFO  jepsen.util - '.length);
-  const edn = one('write', '[:x 1]', '[:x 2]');
+  const edn = ednOperation('write', '[:x 1]', '[:x 2]');
   for (const [format, text] of [
     ['txt', txt],
     ['log', log],
@@ -119,13 +126,13 @@ test("the invocation's value is the written one in JSON, and with isAnswerApart"
   const json =
     '{"process":1,"type":"invoke","f":"write","value":1}{"process":1,"type":"ok","f":"write","value":2}';
   expect(read('json', json).operations).toMatchObject([{ input: 1, output: 2 }]);
-  const apart = read('edn', one('push', '5', '1'), { isAnswerApart: true });
+  const apart = read('edn', ednOperation('push', '5', '1'), { isAnswerApart: true });
   expect(apart).toMatchObject({ operations: [{ input: 5, output: 1 }], remarks: [] });
 });
 
 test('reads of nil within transactions are dropped if nil means unknown', () => {
-  const asked = '[[:if :y 1] [:r :x nil] [:w :x 1] [:read :z nil]]';
-  const text = one('txn', asked, '[[:if :y 1] [:r :x nil] [:w :x 1] [:read :z 3]]');
+  const requested = '[[:if :y 1] [:r :x nil] [:w :x 1] [:read :z nil]]';
+  const text = ednOperation('txn', requested, '[[:if :y 1] [:r :x nil] [:w :x 1] [:read :z 3]]');
   const left = [
     ['if', 'y', 1],
     ['w', 'x', 1],
@@ -149,19 +156,19 @@ test('reads of nil within transactions are dropped if nil means unknown', () => 
 test('a transaction writes the values in its completion only if the steps match', () => {
   const { operations } = read(
     'edn',
-    one('txn', '[[:w :x 1] [:r :y nil]]', '[[:w :x 9] [:r :y 2]]'),
+    ednOperation('txn', '[[:w :x 1] [:r :y nil]]', '[[:w :x 9] [:r :y 2]]'),
   );
   expect(operations[0]?.input).toEqual([
     ['w', 'x', 9],
     ['r', 'y', null],
   ]);
-  const other = read('edn', one('txn', '[[:w :x 1]]', '[[:w :y 9]]'));
+  const other = read('edn', ednOperation('txn', '[[:w :x 1]]', '[[:w :y 9]]'));
   expect(other.operations[0]?.input).toEqual([['w', 'x', 1]]);
 });
 
 test('conversion drops the nil reads of a transaction that was invoked without steps', () => {
-  const text = one('txn', 'nil', '[[:r :x nil] [:w :y 1]]');
-  const result = converted('edn', text, {}, 1);
+  const text = ednOperation('txn', 'nil', '[[:r :x nil] [:w :y 1]]');
+  const result = readByConversion('edn', text, {}, 1);
   expect(result.operations[0]?.input).toEqual([['w', 'y', 1]]);
   expect(result).toEqual(read('edn', text));
 });
@@ -200,18 +207,18 @@ test('converting a history gives the same operations as checking it, for any chu
         >();
         const retired = new Set<number>();
         let text = '';
-        for (const { process, f, type, asked, done } of steps) {
+        for (const { process, f, type, asked: requested, done } of steps) {
           const its = pending.get(process);
           if (retired.has(process)) continue;
-          const line = its ?? { f, type: 'invoke', done: asked };
+          const line = its ?? { f, type: 'invoke', done: requested };
           text += `{:process ${process}, :type :${line.type}, :f :${line.f}, :value ${writeEdn(line.done)}}\n`;
           if (its === undefined) pending.set(process, { f, type, done });
           else pending.delete(process);
           if (line.type === 'info') retired.add(process);
         }
-        expect(converted('edn', text, options, size)).toEqual(read('edn', text, options));
+        expect(readByConversion('edn', text, options, size)).toEqual(read('edn', text, options));
       },
     ),
-    { numRuns: runs(2000) },
+    { numRuns: scaleRuns(2000) },
   );
 });

@@ -4,12 +4,12 @@ import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
 import { WRITES } from './functions.ts';
 
 /** The names of write and read steps within a transaction. */
-const PART_WRITES = ['write', 'w', 'append'];
-const PART_READS = ['read', 'r'];
+const WRITE_STEPS = ['write', 'w', 'append'];
+const READ_STEPS = ['read', 'r'];
 /** Jepsen's formats, in which the completion's value overrides the invocation's. */
-const OF_JEPSEN: readonly FormatName[] = ['edn', 'txt', 'log'];
+const JEPSEN_FORMATS: readonly FormatName[] = ['edn', 'txt', 'log'];
 /** Response values that only acknowledge a write. */
-const ANSWER =
+const ACKNOWLEDGEMENT =
   /^(?:ok|success|done|true|ack|acknowledged|applied|committed|created|stored|written)$/i;
 
 /** The final input and output of a completed operation. */
@@ -44,8 +44,8 @@ export class Completions {
 
   /** Applies the `ok` completion at `index`. Returns undefined if the operation is unchanged. */
   settle(f: string, { input, output }: Settled, index: number): Settled | undefined {
-    if (f === 'txn') return this.#settleParts(input, output, index);
-    if (!isOther(input, output)) return undefined;
+    if (f === 'txn') return this.#settleSteps(input, output, index);
+    if (!replacesValue(input, output)) return undefined;
     this.#count(index);
     return { input: output, output };
   }
@@ -75,26 +75,29 @@ export class Completions {
     if (this.#changed++ === 0) this.#first = index;
   }
 
-  #settleParts(input: Json, output: Json, index: number): Settled | undefined {
+  #settleSteps(input: Json, output: Json, index: number): Settled | undefined {
     if (!isArray(input) || !isArray(output) || input.length !== output.length) return undefined;
-    const asked: Json[] = [];
+    const requested: Json[] = [];
     const done: Json[] = [];
     let isChanged = false;
     for (const [i, end] of output.entries()) {
       const begin = input[i] ?? null;
-      const value = valueOfPart(begin, end);
+      const value = matchStep(begin, end);
       // The steps do not match. The checker reports that later.
       if (value === undefined) return undefined;
-      const [f, key, before] = value.asked;
-      if (this.#isNilUnknown && PART_READS.includes(f) && value.done === null) continue;
-      const isOtherWrite = this.#isFinal && PART_WRITES.includes(f) && isOther(before, value.done);
+      const [f, key, before] = value.requested;
+      if (this.#isNilUnknown && READ_STEPS.includes(f) && value.done === null) continue;
+      const isOtherWrite =
+        this.#isFinal && WRITE_STEPS.includes(f) && replacesValue(before, value.done);
       if (isOtherWrite) isChanged = true;
-      asked.push(isOtherWrite ? [f, key, value.done] : begin);
+      requested.push(isOtherWrite ? [f, key, value.done] : begin);
       done.push(end);
     }
     this.#unknownReads += output.length - done.length;
     if (isChanged) this.#count(index);
-    return isChanged || done.length < output.length ? { input: asked, output: done } : undefined;
+    return isChanged || done.length < output.length
+      ? { input: requested, output: done }
+      : undefined;
   }
 }
 
@@ -105,35 +108,36 @@ export function completionsOf(
 ): Completions | undefined {
   const its = FORMATS.get(format);
   if (its === undefined || its.interpreter !== undefined) return undefined;
-  const isFinal = OF_JEPSEN.includes(format) && !isAnswerApart;
+  const isFinal = JEPSEN_FORMATS.includes(format) && !isAnswerApart;
   const isNilUnknown = (nil ?? its.nil) === 'unknown';
   return isFinal || isNilUnknown ? new Completions({ isFinal, isNilUnknown }) : undefined;
 }
 
-interface PartValue {
-  readonly asked: readonly [f: string, key: Json, value: Json];
+interface MatchedStep {
+  readonly requested: readonly [f: string, key: Json, value: Json];
   /** The step's value in the completion. */
   readonly done: Json;
 }
 
 /** Returns undefined unless both steps have the same function and key. */
-function valueOfPart(begin: Json, end: Json): PartValue | undefined {
+function matchStep(begin: Json, end: Json): MatchedStep | undefined {
   if (!isArray(begin) || !isArray(end) || begin.length !== 3 || end.length !== 3) return undefined;
   const [f, key = null, value = null] = begin;
   const [endF, endKey = null, done = null] = end;
   if (typeof f !== 'string' || f !== endF || !sameJson(key, endKey)) return undefined;
-  return { asked: [f, key, value], done };
+  return { requested: [f, key, value], done };
 }
 
 /** Whether the completion's value replaces the requested value. */
-function isOther(asked: Json, done: Json): boolean {
-  if (done === null || sameJson(asked, done)) return false;
-  if (typeof done === 'boolean' || (typeof done === 'string' && ANSWER.test(done))) return false;
-  if (asked === null) return true;
-  if (kindOf(asked) !== kindOf(done)) return false;
-  if (isArray(asked) && isArray(done)) return asked.length === done.length;
-  if (typeof asked !== 'object') return true;
-  return sameJson(Object.keys(asked).toSorted(), Object.keys(fieldsOf(done)).toSorted());
+function replacesValue(requested: Json, done: Json): boolean {
+  if (done === null || sameJson(requested, done)) return false;
+  if (typeof done === 'boolean' || (typeof done === 'string' && ACKNOWLEDGEMENT.test(done)))
+    return false;
+  if (requested === null) return true;
+  if (kindOf(requested) !== kindOf(done)) return false;
+  if (isArray(requested) && isArray(done)) return requested.length === done.length;
+  if (typeof requested !== 'object') return true;
+  return sameJson(Object.keys(requested).toSorted(), Object.keys(fieldsOf(done)).toSorted());
 }
 
 /** Integers too large for a double are stored as strings, but count as numbers. */

@@ -2,13 +2,13 @@
 export type DateOrder = 'day-first' | 'month-first';
 export const DATE_ORDERS: readonly DateOrder[] = ['day-first', 'month-first'];
 
-export interface WrittenDate {
+export interface ParsedDate {
   /** Nanoseconds since the Unix epoch. A date without an offset is taken as UTC. */
   readonly ns: bigint;
   /** The date as written, if day and month could be swapped. */
   readonly ambiguous?: string;
   /** Whether the time was written without seconds. */
-  readonly isOfMinutes: boolean;
+  readonly hasMinutePrecision: boolean;
 }
 
 const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
@@ -24,14 +24,14 @@ const YEAR_FIRST = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/;
 const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})$/;
 
 /** Parses ISO 8601, spreadsheet, Python, Go and log dates. `order` resolves ambiguous ones. */
-export function parseDate(text: string, order: DateOrder): WrittenDate | undefined {
+export function parseDate(text: string, order: DateOrder): ParsedDate | undefined {
   const plain = text.trim().replace(COMPACT, '$1-$2-$3T$4:$5:$6$7');
   const time = TIME.exec(plain);
   if (time === null) return undefined;
   const [whole, hours, minutes, seconds, fraction = '', half = ''] = time;
   const before = plain.slice(0, time.index).trim();
   const after = plain.slice(time.index + whole.length);
-  const day = dayOf(before, after, order);
+  const day = parseDay(before, after, order);
   if (day === undefined) return undefined;
   const [, sign, offsetHours = '0', offsetMinutes = '0'] = OFFSET.exec(after) ?? [];
   const offset = (sign === '-' ? -1 : 1) * (60 * Number(offsetHours) + Number(offsetMinutes));
@@ -44,7 +44,7 @@ export function parseDate(text: string, order: DateOrder): WrittenDate | undefin
   const ns = BigInt(ms) * NS_PER_MS + BigInt(fraction.slice(0, 9).padEnd(9, '0'));
   return {
     ns,
-    isOfMinutes: seconds === undefined,
+    hasMinutePrecision: seconds === undefined,
     ...(day.isAmbiguous ? { ambiguous: before } : {}),
   };
 }
@@ -56,23 +56,23 @@ interface Day {
   readonly isAmbiguous: boolean;
 }
 
-function dayOf(before: string, after: string, order: DateOrder): Day | undefined {
+function parseDay(before: string, after: string, order: DateOrder): Day | undefined {
   const first = YEAR_FIRST.exec(before);
-  if (first !== null) return valid(Number(first[1]), Number(first[2]), Number(first[3]));
+  if (first !== null) return validateDay(Number(first[1]), Number(first[2]), Number(first[3]));
   const last = YEAR_LAST.exec(before);
   if (last !== null) {
     const [, a, sign, b, year] = last;
     // Dates with dots always put the day first.
-    const isTold = sign === '.' || Number(a) > 12 || Number(b) > 12;
+    const isUnambiguous = sign === '.' || Number(a) > 12 || Number(b) > 12;
     const isDayFirst = sign === '.' || Number(a) > 12 || (Number(b) <= 12 && order === 'day-first');
     const [day, month] = isDayFirst ? [a, b] : [b, a];
-    return valid(fullYear(year ?? ''), Number(month), Number(day), !isTold && a !== b);
+    return validateDay(fullYear(year ?? ''), Number(month), Number(day), !isUnambiguous && a !== b);
   }
-  return namedDay(before, after);
+  return parseDayWithMonthName(before, after);
 }
 
 /** Parses `1 Mar 2026`, `Mar 1, 2026`, or `Sun Mar  1` with the year after the time. */
-function namedDay(before: string, after: string): Day | undefined {
+function parseDayWithMonthName(before: string, after: string): Day | undefined {
   const name = /[A-Za-z]{3,9}/g;
   const names = before.match(name) ?? [];
   const month = names
@@ -82,14 +82,21 @@ function namedDay(before: string, after: string): Day | undefined {
   const [year] = numbers.length > 1 ? [] : (/\b\d{4}\b/.exec(after) ?? []);
   const [a = '', b = year ?? ''] = numbers;
   if (month === undefined || a === '' || b === '') return undefined;
-  return a.length === 4 ? valid(Number(a), month, Number(b)) : valid(fullYear(b), month, Number(a));
+  return a.length === 4
+    ? validateDay(Number(a), month, Number(b))
+    : validateDay(fullYear(b), month, Number(a));
 }
 
 function fullYear(text: string): number {
   return text.length === 2 ? 2000 + Number(text) : Number(text);
 }
 
-function valid(year: number, month: number, day: number, isAmbiguous = false): Day | undefined {
+function validateDay(
+  year: number,
+  month: number,
+  day: number,
+  isAmbiguous = false,
+): Day | undefined {
   const isDay = month >= 1 && month <= 12 && day >= 1 && day <= 31;
   return isDay ? { year, month, day, isAmbiguous } : undefined;
 }

@@ -95,8 +95,8 @@ test.each([
 ])('a history is readable when an :error field holds %s', (error) => {
   const text = withError(error);
   for (const all of [text, `[${text}]`, text.replaceAll('\n', ' ')]) {
-    for (const places of [[], Array.from({ length: all.length }, (_, i) => i)]) {
-      const read = readAs('edn', all, {}, places);
+    for (const offsets of [[], Array.from({ length: all.length }, (_, i) => i)]) {
+      const read = readAs('edn', all, {}, offsets);
       expect(read.error).toBeUndefined();
       expect(read.events.map(({ type }) => type)).toEqual(['invoke', 'fail', 'invoke']);
     }
@@ -110,9 +110,9 @@ test.each([
   ['with quotes', "'{:f :a} #_ x '{:f :b} #_\n{:f :c}", ['a', 'b']],
   ['with symbols that contain #', '{:f a#<b} {:f a#_} {:f #_b c}', ['a#<b', 'a#_', 'c']],
 ])('an EDN history %s yields the same entries for any chunk size', (_, text, functions) => {
-  for (const pieces of [[text], Array.from(text)]) {
+  for (const chunks of [[text], Array.from(text)]) {
     const reader = new BracketReader(parseEdn);
-    const parts = [...pieces.map((piece) => reader.push(piece)), reader.end()];
+    const parts = [...chunks.map((chunk) => reader.push(chunk)), reader.end()];
     expect(parts.map(({ error }) => error).filter((error) => error !== undefined)).toEqual([]);
     const values = parts.flatMap(({ entries }) => entries.map(({ value }) => value));
     expect(values).toEqual(functions.map((f) => ({ f })));

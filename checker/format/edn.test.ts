@@ -64,9 +64,9 @@ test.each([
 });
 
 /** Reads the text in chunks that end at the given offsets. */
-function read(text: string, places: readonly number[] = []): Entries {
+function read(text: string, offsets: readonly number[] = []): Entries {
   const reader = new BracketReader(parseEdn);
-  const ends = [...places.map((place) => place % (text.length + 1)), text.length];
+  const ends = [...offsets.map((offset) => offset % (text.length + 1)), text.length];
   ends.sort((a, b) => a - b);
   const entries = [];
   for (const [i, end] of ends.entries()) {
@@ -78,14 +78,14 @@ function read(text: string, places: readonly number[] = []): Entries {
   return { ...last, entries: [...entries, ...last.entries] };
 }
 
-const ONE = '{:f :write ; } no end\n :value ["}" \\} {:a "\\""}]}';
+const ENTRY = '{:f :write ; } no end\n :value ["}" \\} {:a "\\""}]}';
 
 test.each([
-  ['a vector', `; a history\n[${ONE}\n ${ONE}]\n`, [2, 4]],
-  ['a list', `(${ONE},${ONE})`, [1, 2]],
-  ['concatenated maps', `${ONE}\n\n${ONE}`, [1, 4]],
-  ['a vector with a discarded entry', `[#_${ONE} ${ONE}]`, [2]],
-  ['tagged maps', `#op ${ONE} #op${ONE}`, [1, 2]],
+  ['a vector', `; a history\n[${ENTRY}\n ${ENTRY}]\n`, [2, 4]],
+  ['a list', `(${ENTRY},${ENTRY})`, [1, 2]],
+  ['concatenated maps', `${ENTRY}\n\n${ENTRY}`, [1, 4]],
+  ['a vector with a discarded entry', `[#_${ENTRY} ${ENTRY}]`, [2]],
+  ['tagged maps', `#op ${ENTRY} #op${ENTRY}`, [1, 2]],
 ])('an EDN history written as %s is read the same for any chunking', (_, text, lines) => {
   const value = { f: 'write', value: ['}', '}', { a: '"' }] };
   const whole = read(text);
@@ -93,8 +93,8 @@ test.each([
   expect(whole.entries.map((entry) => entry.value)).toEqual(lines.map(() => value));
   expect(whole.entries.map(({ line }) => line)).toEqual(lines);
   fc.assert(
-    fc.property(fc.array(fc.nat(), { maxLength: 20 }), (places) => {
-      expect(read(text, places)).toEqual(whole);
+    fc.property(fc.array(fc.nat(), { maxLength: 20 }), (offsets) => {
+      expect(read(text, offsets)).toEqual(whole);
     }),
     { numRuns: 200 },
   );
@@ -111,14 +111,14 @@ test.each([
   ['{:a 1})', { line: 1, column: 7, message: 'unmatched ")"' }],
 ])('the error in %s has the same line and column for any chunking', (text, error) => {
   fc.assert(
-    fc.property(fc.array(fc.nat(), { maxLength: 10 }), (places) => {
-      expect(read(text, places).error).toEqual(error);
+    fc.property(fc.array(fc.nat(), { maxLength: 10 }), (offsets) => {
+      expect(read(text, offsets).error).toEqual(error);
     }),
     { numRuns: 50 },
   );
 });
 
-const PIECES = [
+const SYNTAX_CHARACTERS = [
   '[',
   ']',
   '(',
@@ -142,11 +142,11 @@ const PIECES = [
 ];
 
 test('the EDN reader never throws on corrupted input', () => {
-  const text = `[${ONE} #{1 2} [:a "b" 1.5] ${ONE}]`;
+  const text = `[${ENTRY} #{1 2} [:a "b" 1.5] ${ENTRY}]`;
   const change = fc.record({
     at: fc.nat(text.length),
     length: fc.nat(5),
-    by: fc.string({ unit: fc.constantFrom(...PIECES), maxLength: 6 }),
+    by: fc.string({ unit: fc.constantFrom(...SYNTAX_CHARACTERS), maxLength: 6 }),
   });
   let refused = 0;
   fc.assert(

@@ -55,7 +55,7 @@ export class EntryError extends Error {
 }
 
 /** Formats a value for an error message, truncated to 40 characters. */
-export function shown(value: Json | undefined): string {
+export function formatValue(value: Json | undefined): string {
   if (value === undefined) return 'missing';
   const text = JSON.stringify(value);
   return text.length > 40 ? `${text.slice(0, 39)}…` : text;

@@ -10,7 +10,7 @@ export type EventOrder = 'lines' | 'time';
  *
  * @param order - overrides the detection
  */
-export function inOrder(
+export function orderEvents(
   history: ReadColumns,
   { order, ...evidence }: LogEvidence & { readonly order?: EventOrder | undefined },
 ): ReadColumns {
@@ -20,15 +20,15 @@ export function inOrder(
   const { position } = found;
   const line = history.lines?.[position] ?? position + 1;
   if (found.type === 'joined') {
-    const remark =
+    const note =
       `the file concatenates ${found.logs} logs (the second begins in line ${line}): ` +
       'operations are ordered by timestamp, assuming synchronized clocks; pass --order lines ' +
       'to keep the file order';
     const ordered = orderByTime(history, { slackNs: 0 });
-    return { ...ordered, isRearranged: true, remarks: [...history.remarks, remark] };
+    return { ...ordered, isRearranged: true, remarks: [...history.remarks, note] };
   }
-  const remark =
+  const note =
     `timestamps go backwards (${found.times === 1 ? '' : `${found.times} times, first `}in ` +
     `line ${line}): the line order is used; pass --order time to order by timestamp`;
-  return { ...history, remarks: [...history.remarks, remark] };
+  return { ...history, remarks: [...history.remarks, note] };
 }

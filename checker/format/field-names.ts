@@ -1,9 +1,9 @@
 import type { Json } from '../history/history.ts';
-import { TIME_UNITS, type TimeUnit } from './instants.ts';
+import { TIME_UNITS, type TimeUnit } from './timestamps.ts';
 import type { Mapping } from './mapping.ts';
-import { plainName } from './plain-name.ts';
-import { truthOf } from './csv/truth.ts';
-import { eventTypeOf } from './type-words.ts';
+import { normalizeName } from './normalize-name.ts';
+import { parseBoolean } from './csv/booleans.ts';
+import { eventTypeOf } from './event-type-aliases.ts';
 
 /** The canonical name of a field in a history entry. */
 export type FieldName =
@@ -28,7 +28,7 @@ export type FieldName =
   | 'term'
   | 'appliedIndex';
 
-/** Alternative names for each field, normalized by `plainName`, in order of preference. */
+/** Alternative names for each field, normalized by `normalizeName`, in order of preference. */
 const ALIASES: Readonly<Record<FieldName, string>> = {
   process:
     'client clientid clientname processid proc pid thread threadid worker workerid session ' +
@@ -60,13 +60,13 @@ const ALIASES: Readonly<Record<FieldName, string>> = {
   appliedIndex: '',
 };
 const NAMES = Object.keys(ALIASES) as readonly FieldName[];
-const PLAIN: ReadonlyMap<string, FieldName> = new Map(
-  NAMES.map((name) => [plainName(name), name] as const),
+const FIELD_BY_NORMALIZED_NAME: ReadonlyMap<string, FieldName> = new Map(
+  NAMES.map((name) => [normalizeName(name), name] as const),
 );
 /** Outcome fields, accepted with any values: ignoring one would turn failures into successes. */
 const OUTCOMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
 /** Matches field names that are not key aliases but may still identify an object. */
-const LIKE_A_KEY = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
+const KEY_LIKE_NAME = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
 
 /** Boolean fields, each with the value that denies the success of an operation. */
 export const SUCCESS_FLAGS: readonly (readonly [field: FieldName, denial: boolean])[] = [
@@ -76,7 +76,7 @@ export const SUCCESS_FLAGS: readonly (readonly [field: FieldName, denial: boolea
 ];
 
 /** The fields that determine an operation's identity, object and time. */
-export const NEEDED: readonly FieldName[] = [
+export const ESSENTIAL_FIELDS: readonly FieldName[] = [
   'process',
   'type',
   'f',
@@ -109,9 +109,9 @@ export class FieldNames {
   constructor({ fields = {} }: Mapping = {}) {
     const mapped = new Map<string, FieldName>();
     for (const [ours, theirs] of Object.entries(fields)) {
-      mapped.set(plainName(theirs), ours as FieldName);
+      mapped.set(normalizeName(theirs), ours as FieldName);
       this.#taken.add(ours as FieldName);
-      if (theirs.includes('.')) this.#containers.add(plainName(theirs.split('.', 1).join()));
+      if (theirs.includes('.')) this.#containers.add(normalizeName(theirs.split('.', 1).join()));
     }
     this.#mapped = mapped;
     this.#mapping = fields;
@@ -121,18 +121,22 @@ export class FieldNames {
   learn(columns: readonly Column[]): void {
     const isExact = (name: string): boolean => NAMES.some((ours) => ours === name);
     const first = columns.toSorted((a, b) => Number(isExact(b.name)) - Number(isExact(a.name)));
-    for (const { name } of first) this.#learnOwn(name);
-    this.#freeFunctions(columns);
+    for (const { name } of first) this.#matchCanonicalName(name);
+    this.#reassignTypeColumn(columns);
     for (const ours of NAMES) {
       for (const alias of ALIASES[ours].split(' ')) {
         if (alias === '' || this.#taken.has(ours)) break;
-        const found = columns.find(({ name }) => !this.#known.has(name) && isCalled(name, alias));
-        if (found !== undefined && fits(ours, found)) this.#take(found.name, ours);
+        const found = columns.find(
+          ({ name }) => !this.#known.has(name) && matchesAlias(name, alias),
+        );
+        if (found !== undefined && isPlausibleColumn(ours, found)) this.#take(found.name, ours);
       }
     }
     const outcome = columns.find(
       ({ name, samples }) =>
-        !this.#known.has(name) && OUTCOMES.includes(plainName(name)) && samples.some(isTold),
+        !this.#known.has(name) &&
+        OUTCOMES.includes(normalizeName(name)) &&
+        samples.some(isNonEmpty),
     );
     if (outcome !== undefined && !this.#taken.has('type')) this.#take(outcome.name, 'type');
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);
@@ -150,40 +154,43 @@ export class FieldNames {
 
   /** The essential fields that the mapping names but that the file has not contained so far. */
   get missing(): readonly string[] {
-    return NEEDED.flatMap((ours) => {
+    return ESSENTIAL_FIELDS.flatMap((ours) => {
       const theirs = this.#mapping[ours];
       return theirs === undefined || this.has(ours) ? [] : [theirs];
     });
   }
 
   /** The ignored fields whose names suggest that they hold a key. */
-  get likeKeys(): readonly string[] {
+  get keyLikeNames(): readonly string[] {
     if (this.#taken.has('key')) return [];
     return [...this.#known].flatMap(([name, ours]) =>
-      ours === undefined && LIKE_A_KEY.test(plainName(name)) ? [name] : [],
+      ours === undefined && KEY_LIKE_NAME.test(normalizeName(name)) ? [name] : [],
     );
   }
 
-  #learnOwn(name: string): void {
+  #matchCanonicalName(name: string): void {
     if (this.#known.has(name)) return;
-    const mapped = this.#mapped.get(plainName(name));
-    if (mapped === undefined && this.#containers.has(plainName(name))) {
+    const mapped = this.#mapped.get(normalizeName(name));
+    if (mapped === undefined && this.#containers.has(normalizeName(name))) {
       this.#known.set(name, undefined);
       return;
     }
-    const { plain } = withoutUnit(name);
-    const ours = mapped ?? PLAIN.get(plainName(name)) ?? PLAIN.get(plain);
+    const { plain } = splitUnitSuffix(name);
+    const ours =
+      mapped ??
+      FIELD_BY_NORMALIZED_NAME.get(normalizeName(name)) ??
+      FIELD_BY_NORMALIZED_NAME.get(plain);
     if (ours !== undefined && (mapped !== undefined || !this.#taken.has(ours))) {
       this.#take(name, ours);
     }
   }
 
   /** Reassigns a column named `type` to `f` if it holds function names instead of outcomes. */
-  #freeFunctions(columns: readonly Column[]): void {
+  #reassignTypeColumn(columns: readonly Column[]): void {
     if (this.#taken.has('f')) return;
     const type = columns.find(({ name }) => this.#known.get(name) === 'type');
-    if (type === undefined || this.#mapped.has(plainName(type.name))) return;
-    if (type.samples.length === 0 || fits('type', type)) return;
+    if (type === undefined || this.#mapped.has(normalizeName(type.name))) return;
+    if (type.samples.length === 0 || isPlausibleColumn('type', type)) return;
     this.#taken.delete('type');
     this.#take(type.name, 'f');
   }
@@ -191,14 +198,14 @@ export class FieldNames {
   #take(name: string, ours: FieldName): void {
     this.#known.set(name, ours);
     this.#taken.add(ours);
-    const { unit } = withoutUnit(name);
+    const { unit } = splitUnitSuffix(name);
     if (unit !== undefined) this.units.set(ours, unit);
   }
 }
 
 /** The fields that affect the meaning of an operation, as opposed to metadata. */
-const DECISIVE: readonly (FieldName | undefined)[] = [
-  ...NEEDED,
+const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
+  ...ESSENTIAL_FIELDS,
   'time',
   'input',
   'output',
@@ -207,36 +214,36 @@ const DECISIVE: readonly (FieldName | undefined)[] = [
 ];
 
 /** Returns the canonical field for a name, or undefined if it cannot affect the operation. */
-export function decisiveMeaningOf(name: string): FieldName | undefined {
+export function findSemanticField(name: string): FieldName | undefined {
   const meaning = new FieldNames().of(name);
-  return DECISIVE.includes(meaning) ? meaning : undefined;
+  return SEMANTIC_FIELDS.includes(meaning) ? meaning : undefined;
 }
 
-function isCalled(name: string, alias: string): boolean {
-  return plainName(name) === alias || withoutUnit(name).plain === alias;
+function matchesAlias(name: string, alias: string): boolean {
+  return normalizeName(name) === alias || splitUnitSuffix(name).plain === alias;
 }
 
-function isTold(sample: Json): boolean {
+function isNonEmpty(sample: Json): boolean {
   return sample !== null && sample !== '';
 }
 
 /** Whether the sample values are plausible for the field, such as known outcomes for `type`. */
-function fits(ours: FieldName, { name, samples }: Column): boolean {
-  const told = samples.filter(isTold);
+function isPlausibleColumn(ours: FieldName, { name, samples }: Column): boolean {
+  const present = samples.filter(isNonEmpty);
   if (SUCCESS_FLAGS.some(([field]) => field === ours)) {
     // A numeric `timeout` is a duration, not a flag.
     const isDuration =
-      isCalled(name, 'timeout') && told.some((sample) => /\d/.test(JSON.stringify(sample)));
-    return !isDuration && told.every((sample) => truthOf(sample) !== undefined);
+      matchesAlias(name, 'timeout') && present.some((sample) => /\d/.test(JSON.stringify(sample)));
+    return !isDuration && present.every((sample) => parseBoolean(sample) !== undefined);
   }
   if (ours !== 'type') return true;
   return (
-    told.length > 0 &&
-    told.every((sample) => typeof sample === 'string' && eventTypeOf(sample) !== undefined)
+    present.length > 0 &&
+    present.every((sample) => typeof sample === 'string' && eventTypeOf(sample) !== undefined)
   );
 }
 
-const UNIT_WORDS: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
+const UNIT_SUFFIXES: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
   ...TIME_UNITS.map((unit) => [unit, unit] as const),
   ...['µs', 'μs', 'usec', 'micro', 'micros', 'microseconds'].map((word) => [word, 'us'] as const),
   ...['msec', 'milli', 'millis', 'milliseconds'].map((word) => [word, 'ms'] as const),
@@ -247,15 +254,15 @@ const UNIT_WORDS: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
 const NAME_MAX = 100;
 
 /** Splits a name such as `start_ms`, `start (ms)` or `StartUnixNano` into base name and unit. */
-function withoutUnit(name: string): { readonly plain: string; readonly unit?: TimeUnit } {
+function splitUnitSuffix(name: string): { readonly plain: string; readonly unit?: TimeUnit } {
   // Real column names are shorter, and the patterns below take quadratic time.
-  if (name.length > NAME_MAX) return { plain: plainName(name) };
+  if (name.length > NAME_MAX) return { plain: normalizeName(name) };
   const [, rest = '', word = ''] =
     /^(.*?)[^\p{L}\p{N}]+(\p{L}+)[^\p{L}\p{N}]*$/u.exec(name) ??
     /^(.*\p{Ll})(\p{Lu}+\p{Ll}*)$/u.exec(name) ??
     [];
-  const unit = rest === '' ? undefined : UNIT_WORDS.get(word.toLowerCase());
+  const unit = rest === '' ? undefined : UNIT_SUFFIXES.get(word.toLowerCase());
   return unit === undefined
-    ? { plain: plainName(name) }
-    : { plain: plainName(rest).replace(/(?<=.)(?:unix|epoch)$/, ''), unit };
+    ? { plain: normalizeName(name) }
+    : { plain: normalizeName(rest).replace(/(?<=.)(?:unix|epoch)$/, ''), unit };
 }

@@ -6,12 +6,17 @@ import type { EntryReader } from './entries.ts';
 import { EtcdOperations } from './etcd/etcd-operations.ts';
 import type { EventOrder } from './event-order.ts';
 import { HistoryReader, type EventSink } from './history-reader.ts';
-import { historyTxtLines, isJsonLog, isLogged, jepsenLogLines } from './edn/jepsen-lines.ts';
+import {
+  createHistoryTxtParser,
+  isJsonLog,
+  isJepsenLogLine,
+  createJepsenLogParser,
+} from './edn/jepsen-lines.ts';
 import type { Interpreter } from './interpreter.ts';
 import { parseJson } from './json/json-value.ts';
 import { LineReader } from './line-reader.ts';
 import type { Mapping } from './mapping.ts';
-import { Operations, type OperationOptions } from './operations.ts';
+import { OperationInterpreter, type OperationOptions } from './operations.ts';
 import { findTable, looksLikeTable } from './csv/table-shape.ts';
 
 /** The name of a supported history file format. */
@@ -38,7 +43,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
     {
       about: "Gong's format: one JSON event per line, with index, time, type, process, f and value",
       nil: 'absent',
-      fits: (head) => isOwn(head),
+      fits: (head) => isNativeFormat(head),
       entries: () => new BracketReader(parseJson),
     },
   ],
@@ -80,7 +85,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about: "Jepsen's history.txt",
       nil: 'unknown',
       fits: (head) => /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/.test(head),
-      entries: () => new LineReader(historyTxtLines()),
+      entries: () => new LineReader(createHistoryTxtParser()),
     },
   ],
   [
@@ -88,8 +93,8 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
     {
       about: "Jepsen's log, as Porcupine reads it",
       nil: 'absent',
-      fits: (head) => head.split('\n').some(isLogged),
-      entries: () => new LineReader(jepsenLogLines()),
+      fits: (head) => head.split('\n').some(isJepsenLogLine),
+      entries: () => new LineReader(createJepsenLogParser()),
     },
   ],
   [
@@ -105,13 +110,13 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
 ]);
 
 /** Whether the first line looks like an event in Gong's format. The rest may be corrupt. */
-function isOwn(head: string): boolean {
+function isNativeFormat(head: string): boolean {
   const [first = ''] = head.trimStart().split('\n', 1);
   // Other formats may have an index too, but lack times or use strings as processes.
-  const isOfOthers =
+  const isForeign =
     /"process"\s*:\s*"(?!nemesis")/.test(first) ||
     (/\}\s*$/.test(first) && !/"time"\s*:/.test(first));
-  return /^\s*\{.*"index"\s*:/.test(first) && /"process"\s*:/.test(first) && !isOfOthers;
+  return /^\s*\{.*"index"\s*:/.test(first) && /"process"\s*:/.test(first) && !isForeign;
 }
 
 /** Detects the format of a history from the start of its text; undefined if no format matches. */
@@ -164,28 +169,28 @@ export function openHistory(
   if (name === 'csv') return openTable(options, sink, isShared).reader;
   const meaning = { nil: format.nil, ...options };
   const fields = name === 'json' ? 'fields' : name === 'jsonl' ? 'own' : 'exact';
-  const operations = new Operations(meaning, { fields, isShared });
+  const operations = new OperationInterpreter(meaning, { fields, isShared });
   return new HistoryReader(format.entries(mapping), operations, sink, name === 'jsonl');
 }
 
 /** The components of a CSV history reader. */
-export interface OpenTable {
+export interface CsvPipeline {
   readonly reader: HistoryReader;
   readonly table: CsvReader;
-  readonly operations: Operations;
+  readonly operations: OperationInterpreter;
 }
 
 export function openTable(
   { mapping, decimal, ...options }: ReadOptions,
   sink: EventSink,
   isShared: boolean,
-): OpenTable {
+): CsvPipeline {
   const table = new CsvReader({ mapping, decimal });
   const meaning = {
     nil: 'absent',
     ...options,
     ...(mapping === undefined ? {} : { mapping }),
   } as const;
-  const operations = new Operations(meaning, { fields: () => table.names, isShared });
+  const operations = new OperationInterpreter(meaning, { fields: () => table.names, isShared });
   return { reader: new HistoryReader(table, operations, sink), table, operations };
 }

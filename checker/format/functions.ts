@@ -2,7 +2,7 @@
 export const READS: readonly string[] = ['read', 'get'];
 
 /** The functions that take no argument and return their value in the response. */
-export const ANSWERS: readonly string[] = [
+export const NULLARY_FUNCTIONS: readonly string[] = [
   ...READS,
   'dequeue',
   'pop',

@@ -1,11 +1,11 @@
 import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history/history-error.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import type { Entries, Entry, EntryReader, InputError, Position } from './entries.ts';
-import type { Clock } from './instants.ts';
+import type { Clock } from './timestamps.ts';
 import type { Emit, Interpreter } from './interpreter.ts';
 import type { IntervalHistory } from './intervals.ts';
 import type { Shape } from './shape.ts';
-import { joined } from './text-encoding.ts';
+import { concatBytes } from './text-encoding.ts';
 
 /** A consumer of history events, in order. */
 export interface EventSink {
@@ -20,9 +20,9 @@ export interface ReadError extends InputError {
 }
 
 /** The number of characters without an operation after which the reader gives up. */
-const QUIET_MAX = 16 * 1024 * 1024;
+const CHARACTERS_WITHOUT_ENTRY_MAX = 16 * 1024 * 1024;
 /** The number of leading characters from which the meaning of the fields is inferred. */
-const LEARNT_FROM = 1 << 15;
+const SAMPLE_CHARACTERS = 1 << 15;
 /** The minimum number of entries to sample, even if they exceed `SAMPLE_CHARACTERS`. */
 const SAMPLES_MIN = 8;
 const NEWLINE = 10;
@@ -40,7 +40,7 @@ export class HistoryReader {
   /** The bytes of an incomplete UTF-8 character at the end of the last chunk. */
   #rest: Uint8Array = new Uint8Array(0);
   #line = 1;
-  #quiet = 0;
+  #charactersWithoutEntry = 0;
   #error: ReadError | undefined;
   /** The first entries, buffered until the sample is complete; undefined afterwards. */
   #first: Entry[] | undefined;
@@ -49,12 +49,12 @@ export class HistoryReader {
   #samples = 0;
   /** The entries that wait for the decision on the shape; undefined afterwards. */
   #probed: Entry[] | undefined;
-  readonly #isOwn: boolean;
+  readonly #isNativeFormat: boolean;
   #isTorn = false;
 
   /** @param isOwn - true for Gong's format, in which the last line may be torn */
   constructor(entries: EntryReader, interpreter: Interpreter, sink: EventSink, isOwn = false) {
-    this.#isOwn = isOwn;
+    this.#isNativeFormat = isOwn;
     if (interpreter.probe !== undefined) this.#probed = [];
     this.#entries = entries;
     this.#interpreter = interpreter;
@@ -69,7 +69,7 @@ export class HistoryReader {
 
   /** Like `lines`, but never undefined. */
   get allLines(): Int32Array {
-    return this.#lines.all() ?? positions(this.#lines.length);
+    return this.#lines.all() ?? createSequence(this.#lines.length);
   }
 
   /** Whether the reader is between entries and has nothing buffered. */
@@ -92,7 +92,7 @@ export class HistoryReader {
   get isNumbered(): boolean {
     const { lastIndex = Number.NaN } = this.#interpreter;
     // Gong's format requires each position as the index, and `gong convert` of 5246978a numbered joined logs too.
-    const isPosition = this.#isOwn && lastIndex < this.#lines.length;
+    const isPosition = this.#isNativeFormat && lastIndex < this.#lines.length;
     return Number.isFinite(lastIndex) && !isPosition;
   }
 
@@ -135,15 +135,15 @@ export class HistoryReader {
 
   /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ReadError | undefined {
-    const bytes = this.#rest.length === 0 ? chunk : joined(this.#rest, chunk);
-    const end = wholeCharacters(bytes);
+    const bytes = this.#rest.length === 0 ? chunk : concatBytes(this.#rest, chunk);
+    const end = completeUtf8Length(bytes);
     let text: string;
     try {
       text = this.#decoder.decode(bytes.subarray(0, end), { stream: true });
     } catch {
       // An error in an earlier line takes precedence over the encoding error.
-      const before = textLines(bytes);
-      return this.#read(before) ?? this.#release() ?? this.#notText();
+      const before = decodeValidLines(bytes);
+      return this.#read(before) ?? this.#release() ?? this.#encodingError();
     }
     this.#rest = new Uint8Array(bytes.subarray(end));
     return this.#read(text);
@@ -178,7 +178,7 @@ export class HistoryReader {
       (this.#tolerates(last)
         ? undefined
         : isWhole && this.#rest.length > 0
-          ? this.#notText()
+          ? this.#encodingError()
           : last.error);
     if (error !== undefined) return error;
     const message = this.#interpreter.check?.();
@@ -188,34 +188,37 @@ export class HistoryReader {
   /** Logs of transactions may be torn or joined. Gong's own logs may be torn. */
   #tolerates({ flaw }: Entries): boolean {
     const isOfTransactions = this.shape?.isTransactional === true && this.#lines.length > 0;
-    this.#isTorn = flaw === 'torn' && (isOfTransactions || this.#isOwn);
+    this.#isTorn = flaw === 'torn' && (isOfTransactions || this.#isNativeFormat);
     return this.#isTorn || (flaw === 'joined' && isOfTransactions);
   }
 
   /** Splits the text at the sample boundary, so that the sample does not depend on chunk sizes. */
   #read(text: string): ReadError | undefined {
-    const room = LEARNT_FROM - this.#characters;
-    if (this.#first === undefined || room <= 0 || text.length <= room) return this.#readPiece(text);
-    const isWithinCharacter = /^[\ud800-\udbff]/.test(text.charAt(room - 1));
-    const end = isWithinCharacter ? room + 1 : room;
-    return this.#readPiece(text.slice(0, end)) ?? this.#readPiece(text.slice(end));
+    const remaining = SAMPLE_CHARACTERS - this.#characters;
+    if (this.#first === undefined || remaining <= 0 || text.length <= remaining)
+      return this.#readChunk(text);
+    const isWithinCharacter = /^[\ud800-\udbff]/.test(text.charAt(remaining - 1));
+    const end = isWithinCharacter ? remaining + 1 : remaining;
+    return this.#readChunk(text.slice(0, end)) ?? this.#readChunk(text.slice(end));
   }
 
-  #readPiece(text: string): ReadError | undefined {
+  #readChunk(text: string): ReadError | undefined {
     const read = this.#entries.push(text);
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) this.#line++;
     if (this.#first !== undefined) {
-      if (this.#characters < LEARNT_FROM) this.#samples += read.entries.length;
+      if (this.#characters < SAMPLE_CHARACTERS) this.#samples += read.entries.length;
       this.#characters += text.length;
     }
     const error = this.#take(read);
-    this.#quiet = read.entries.length === 0 ? this.#quiet + text.length : 0;
-    if (error !== undefined || this.#quiet <= QUIET_MAX) return error;
-    const message = `no operation found in ${QUIET_MAX} characters, expected a history`;
+    this.#charactersWithoutEntry =
+      read.entries.length === 0 ? this.#charactersWithoutEntry + text.length : 0;
+    if (error !== undefined || this.#charactersWithoutEntry <= CHARACTERS_WITHOUT_ENTRY_MAX)
+      return error;
+    const message = `no operation found in ${CHARACTERS_WITHOUT_ENTRY_MAX} characters, expected a history`;
     return { line: this.#line, column: 1, message };
   }
 
-  #notText(): ReadError {
+  #encodingError(): ReadError {
     return { line: this.#line, column: 1, message: 'the line is not UTF-8' };
   }
 
@@ -226,7 +229,7 @@ export class HistoryReader {
     }
     for (const entry of entries) this.#first.push(entry);
     if (error !== undefined) return this.#release() ?? error;
-    const isEnough = this.#characters >= LEARNT_FROM && this.#first.length >= SAMPLES_MIN;
+    const isEnough = this.#characters >= SAMPLE_CHARACTERS && this.#first.length >= SAMPLES_MIN;
     return isEnough ? this.#learn() : undefined;
   }
 
@@ -235,7 +238,7 @@ export class HistoryReader {
     const first = this.#first;
     if (first === undefined) return undefined;
     this.#first = undefined;
-    const isShort = this.#characters < LEARNT_FROM;
+    const isShort = this.#characters < SAMPLE_CHARACTERS;
     this.#interpreter.learn?.(
       isShort ? first : first.slice(0, Math.max(this.#samples, SAMPLES_MIN)),
     );
@@ -293,7 +296,7 @@ class Lines {
         this.length++;
         return;
       }
-      this.#lines = positions(this.length, 2 * this.length + 1024);
+      this.#lines = createSequence(this.length, 2 * this.length + 1024);
     } else if (this.length === this.#lines.length) {
       const larger = new Int32Array(2 * this.length);
       larger.set(this.#lines);
@@ -312,14 +315,14 @@ class Lines {
 }
 
 /** Returns an array of the given length that starts with 1 to `count`. */
-function positions(count: number, length: number = count): Int32Array {
+function createSequence(count: number, length: number = count): Int32Array {
   const numbers = new Int32Array(length);
   for (let i = 0; i < count; i++) numbers[i] = i + 1;
   return numbers;
 }
 
 /** Decodes the lines before the first line with invalid UTF-8. */
-function textLines(bytes: Uint8Array): string {
+function decodeValidLines(bytes: Uint8Array): string {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let text = '';
   let begin = 0;
@@ -335,7 +338,7 @@ function textLines(bytes: Uint8Array): string {
 }
 
 /** Returns the length of `bytes` without an incomplete last UTF-8 character (RFC 3629). */
-function wholeCharacters(bytes: Uint8Array): number {
+function completeUtf8Length(bytes: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, bytes.length); back++) {
     const byte = bytes[bytes.length - back] as number;
     if (byte < 0x80) break;

@@ -1,16 +1,16 @@
 import type { HistoryEvent } from '../history/history.ts';
 import type { Entry, Position } from './entries.ts';
-import type { Clock } from './instants.ts';
+import type { Clock } from './timestamps.ts';
 import type { IntervalHistory } from './intervals.ts';
 import type { Shape } from './shape.ts';
 
 /** An event as parsed from a file. Its time is undefined if the file has no timestamps. */
-export type ToldEvent = Omit<HistoryEvent, 'index' | 'time'> & {
+export type ParsedEvent = Omit<HistoryEvent, 'index' | 'time'> & {
   readonly time: number | undefined;
 };
 
 /** Receives an event and its position in the file. */
-export type Emit = (event: ToldEvent, location: Position) => void;
+export type Emit = (event: ParsedEvent, location: Position) => void;
 
 /** Converts the entries of one file into events. */
 export interface Interpreter {

@@ -6,12 +6,12 @@ import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import { sameJson } from '../history/json.ts';
 import { processNameOf } from '../history/process-names.ts';
 import { Table } from '../history/table.ts';
-import { runs } from '../testing/runs.ts';
-import type { Instant } from './instants.ts';
+import { scaleRuns } from '../testing/runs.ts';
+import type { Timestamp } from './timestamps.ts';
 import { Intervals, type Interval } from './intervals.ts';
 
 /** Few distinct values cause ties, and large ones would collide if both parts were added. */
-const instant = fc.record({
+const timestamp = fc.record({
   whole: fc.oneof(
     { weight: 9, arbitrary: fc.integer({ min: 0, max: 40 }) },
     { weight: 1, arbitrary: fc.integer({ min: 2 ** 52, max: 2 ** 52 + 3 }) },
@@ -26,7 +26,7 @@ const name = fc.constantFrom('a', 'b', 'ü');
 
 const interval = fc
   .record({
-    times: fc.tuple(instant, instant),
+    times: fc.tuple(timestamp, timestamp),
     outcome: fc.constantFrom('ok', 'ok', 'ok', 'fail', 'info'),
     isOpen: fc.boolean(),
     process: fc.constantFrom(null, 0, 1, 2, 7, 'p', '2', 'q'),
@@ -41,7 +41,7 @@ const interval = fc
     term: some(fc.nat(3)),
   })
   .map(({ times, f, key, node, applied, error, servedBy, term, isOpen, ...its }): Interval => {
-    const [start, end] = times.toSorted(compare) as [Instant, Instant];
+    const [start, end] = times.toSorted(compare) as [Timestamp, Timestamp];
     return {
       ...its,
       start,
@@ -63,23 +63,23 @@ function defined<T extends object>(fields: T): { [Name in keyof T]: Exclude<T[Na
   return Object.fromEntries(entries) as { [Name in keyof T]: Exclude<T[Name], undefined> };
 }
 
-function compare(a: Instant, b: Instant): number {
+function compare(a: Timestamp, b: Timestamp): number {
   return a.whole - b.whole || a.rest - b.rest;
 }
 
-function filled(all: readonly Interval[]): Intervals {
+function buildIntervals(all: readonly Interval[]): Intervals {
   const intervals = new Intervals();
   for (const each of all) intervals.add(each);
   return intervals;
 }
 
 /** Returns the emitted events, each with the line of its interval. */
-function emitted(
+function collectEvents(
   all: readonly Interval[],
   nsPerUnit: number,
 ): readonly (HistoryEvent & { line: number })[] {
   const events: (HistoryEvent & { line: number })[] = [];
-  filled(all).emit(nsPerUnit, (event, { line, column }) => {
+  buildIntervals(all).emit(nsPerUnit, (event, { line, column }) => {
     expect(column).toBe(all[line - 1]?.location.column);
     events.push({ ...event, time: event.time ?? -1, index: events.length, line });
   });
@@ -91,7 +91,7 @@ function operationsOf({ columns }: Pick<ColumnHistory, 'columns'>): readonly Ope
 }
 
 /** Returns the failed operations, grouped by key. */
-function refusedOf({ columns: { refused } }: ColumnHistory): readonly Operation[] {
+function failedOperations({ columns: { refused } }: ColumnHistory): readonly Operation[] {
   if (refused === undefined) return [];
   const { starts } = groupByKey(refused);
   return Array.from(starts.subarray(1), (end, i) =>
@@ -109,7 +109,7 @@ test('events are ordered by exact timestamp, with invocations before completions
           ...(end === undefined ? [] : [{ at: end, isEnd: true, line, rank: 2 }]),
         ])
         .toSorted((a, b) => compare(a.at, b.at) || a.rank - b.rank);
-      const events = emitted(all, 1000);
+      const events = collectEvents(all, 1000);
       expect(events.map(({ type, line }) => ({ isEnd: type !== 'invoke', line }))).toEqual(
         expected.map(({ isEnd, line }) => ({ isEnd, line })),
       );
@@ -119,14 +119,14 @@ test('events are ordered by exact timestamp, with invocations before completions
         expect(events[i]?.time).toBe(time);
       }
     }),
-    { numRuns: runs(1000) },
+    { numRuns: scaleRuns(1000) },
   );
 });
 
 test('emitted events carry all fields of their interval', () => {
   fc.assert(
     fc.property(intervals, (all) => {
-      for (const { index: _, time: _t, process: _p, line, ...event } of emitted(all, 1)) {
+      for (const { index: _, time: _t, process: _p, line, ...event } of collectEvents(all, 1)) {
         const { common, more, outcome, input, output } = all[line - 1] as Interval;
         expect(event).toEqual(
           event.type === 'invoke'
@@ -135,7 +135,7 @@ test('emitted events carry all fields of their interval', () => {
         );
       }
     }),
-    { numRuns: runs(500) },
+    { numRuns: scaleRuns(500) },
   );
 });
 
@@ -143,24 +143,24 @@ test('intervals give the same history as columns and as events', () => {
   fc.assert(
     fc.property(intervals, fc.constantFrom(1, 1e6), (all, nsPerUnit) => {
       const pairing = new ColumnPairing(false);
-      const events = emitted(all, nsPerUnit);
+      const events = collectEvents(all, nsPerUnit);
       for (const { line: _, ...event } of events) expect(pairing.add(event)).toBeUndefined();
       const expected = pairing.finish();
-      const { lines, ...history } = filled(all).columns(nsPerUnit);
+      const { lines, ...history } = buildIntervals(all).columns(nsPerUnit);
       expect(operationsOf(history)).toEqual(operationsOf(expected));
-      expect(refusedOf(history)).toEqual(refusedOf(expected));
+      expect(failedOperations(history)).toEqual(failedOperations(expected));
       expect(history.columns.functions).toEqual(expected.columns.functions);
       expect({ ...history, columns: 0 }).toEqual({ ...expected, columns: 0 });
       expect([...lines]).toEqual(events.map(({ line }) => line));
     }),
-    { numRuns: runs(1000) },
+    { numRuns: scaleRuns(1000) },
   );
 });
 
 test('each operation keeps its process name, even if it gets a new process number', () => {
   fc.assert(
     fc.property(intervals, (all) => {
-      const { columns, lines } = filled(all).columns(1);
+      const { columns, lines } = buildIntervals(all).columns(1);
       const sources = new Map<number, Json>();
       for (const { id, process } of operationsOf({ columns })) {
         const source = all[(lines[id] as number) - 1]?.process ?? null;
@@ -172,6 +172,6 @@ test('each operation keeps its process name, even if it gets a new process numbe
         sources.set(process, source);
       }
     }),
-    { numRuns: runs(1000) },
+    { numRuns: scaleRuns(1000) },
   );
 });

@@ -1,19 +1,19 @@
-import { FAILED, TextNumbers, type ColumnHistory } from '../history/column-pairing.ts';
-import { Doubles, Integers } from '../history/growing.ts';
+import { FAILED, NameNumberCache, type ColumnHistory } from '../history/column-pairing.ts';
+import { DoubleColumn, IntegerColumn } from '../history/growable-columns.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, listOf } from '../history/json.ts';
-import { withRefusedApart } from '../history/failed.ts';
+import { separateFailed } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
-import { ABSENT, allocateColumns, Names, NEVER, type Columns } from '../history/table.ts';
+import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
 import { NULL, Values } from '../history/values.ts';
 import type { Position } from './entries.ts';
-import type { Instant } from './instants.ts';
+import type { Timestamp } from './timestamps.ts';
 import type { Emit } from './interpreter.ts';
 import { ProcessNumbers } from './process-numbers.ts';
 
 /** An operation recorded as one entry with a start and an end time. */
-export interface Interval<Time = Instant> {
+export interface Interval<Time = Timestamp> {
   readonly start: Time;
   /** Undefined if the outcome and the end time are unknown. */
   readonly end: Time | undefined;
@@ -38,7 +38,7 @@ export interface IntervalHistory extends ColumnHistory {
 }
 
 /** An interval for the fast path, with value ids from `Intervals.values` and split timestamps. */
-export interface PlainInterval {
+export interface FastPathInterval {
   readonly start: number;
   readonly startRest: number;
   /** Infinity if the outcome and the end time are unknown. */
@@ -61,8 +61,8 @@ export interface PlainInterval {
 export const OUTCOMES: readonly Interval['outcome'][] = ['ok', 'fail', 'info'];
 const [OK, FAIL, INFO] = [0, 1, 2];
 /** The three states of a completion's `applied` field. */
-const [UNTOLD, APPLIED, NOT_APPLIED] = [0, 1, 2];
-const NUMBERS = ['intended', 'term', 'appliedIndex'] as const;
+const [APPLIED_UNSET, APPLIED, NOT_APPLIED] = [0, 1, 2];
+const NUMERIC_FIELDS = ['intended', 'term', 'appliedIndex'] as const;
 const FUNCTIONS_MAX = 0x1_0000;
 
 /**
@@ -78,25 +78,25 @@ export class Intervals {
   #size = 0;
   #failed = 0;
   /** Operation i starts at index 2·i and ends at 2·i+1. An unknown end is infinite. */
-  readonly #whole = new Doubles();
-  readonly #rest = new Doubles();
-  readonly #outcome = new Integers(OK);
+  readonly #whole = new DoubleColumn();
+  readonly #rest = new DoubleColumn();
+  readonly #outcome = new IntegerColumn(OK);
   /** Whether `emit` gave a client more than one process number. */
   hasSplitClients = false;
-  readonly #applied = new Integers(UNTOLD);
+  readonly #applied = new IntegerColumn(APPLIED_UNSET);
   // The following columns hold ids from `values`.
-  readonly #source = new Integers(NULL);
-  readonly #f = new Integers();
-  readonly #key = new Integers(NULL);
-  readonly #input = new Integers(NULL);
-  readonly #output = new Integers(NULL);
-  readonly #node = new Integers(NULL);
-  readonly #servedBy = new Integers(NULL);
-  readonly #error = new Integers(NULL);
+  readonly #source = new IntegerColumn(NULL);
+  readonly #f = new IntegerColumn();
+  readonly #key = new IntegerColumn(NULL);
+  readonly #input = new IntegerColumn(NULL);
+  readonly #output = new IntegerColumn(NULL);
+  readonly #node = new IntegerColumn(NULL);
+  readonly #servedBy = new IntegerColumn(NULL);
+  readonly #error = new IntegerColumn(NULL);
   /** The ids of arrays with the fields in `NUMERIC_FIELDS`. */
-  readonly #numbers = new Integers(NULL);
-  readonly #line = new Integers(1);
-  readonly #column = new Integers(1);
+  readonly #numbers = new IntegerColumn(NULL);
+  readonly #line = new IntegerColumn(1);
+  readonly #column = new IntegerColumn(1);
 
   /** @param isShared - allocates the columns in shared memory, for use by other threads */
   constructor(isShared: boolean = false) {
@@ -112,7 +112,7 @@ export class Intervals {
   add({ start, end, outcome, process, input, output, common, more, location }: Interval): void {
     const { values } = this;
     const row = this.#size;
-    this.addPlain({
+    this.addFastPath({
       start: start.whole,
       startRest: start.rest,
       end: end?.whole ?? Infinity,
@@ -128,15 +128,15 @@ export class Intervals {
       line: location.line,
     });
     const { applied, error } = more;
-    this.#applied.set(row, applied === undefined ? UNTOLD : applied ? APPLIED : NOT_APPLIED);
+    this.#applied.set(row, applied === undefined ? APPLIED_UNSET : applied ? APPLIED : NOT_APPLIED);
     this.#error.set(row, values.id(error ?? null));
-    if (NUMBERS.some((name) => more[name] !== undefined)) {
-      this.#numbers.set(row, values.id(NUMBERS.map((name) => more[name] ?? null)));
+    if (NUMERIC_FIELDS.some((name) => more[name] !== undefined)) {
+      this.#numbers.set(row, values.id(NUMERIC_FIELDS.map((name) => more[name] ?? null)));
     }
     this.#column.set(row, location.column);
   }
 
-  addPlain(interval: PlainInterval): void {
+  addFastPath(interval: FastPathInterval): void {
     const row = this.#size++;
     const { outcome } = interval;
     if (outcome === FAIL) this.#failed++;
@@ -182,7 +182,7 @@ export class Intervals {
       }
       const type = OUTCOMES[this.#outcome.get(row)] ?? 'info';
       const value = type === 'ok' ? values.value(this.#output.get(row)) : input;
-      emit({ ...its, ...this.#more(row), type, value }, location);
+      emit({ ...its, ...this.#metadata(row), type, value }, location);
     }
   }
 
@@ -191,11 +191,11 @@ export class Intervals {
     const events = this.#events();
     const { processes, ...names } = this.#processes(events);
     const timeOf = this.#clock(events, nsPerUnit);
-    const [functions, keys, nodes] = [new Names(), new Names(), new Names()];
-    const functionOf = new TextNumbers(functions);
-    const keyOf = new TextNumbers(keys);
-    const nodeOf = new TextNumbers(nodes);
-    const numberOf = (names: TextNumbers, text: number): number =>
+    const [functions, keys, nodes] = [new NameTable(), new NameTable(), new NameTable()];
+    const functionOf = new NameNumberCache(functions);
+    const keyOf = new NameNumberCache(keys);
+    const nodeOf = new NameNumberCache(nodes);
+    const numberOf = (names: NameNumberCache, text: number): number =>
       text === NULL ? ABSENT : names.number(text, this.values);
     const columns: Columns = {
       ...allocateColumns(this.#size, this.#isShared),
@@ -212,7 +212,7 @@ export class Intervals {
     columns.servedBy.fill(ABSENT);
     const lines = new Int32Array(events.length);
     /** Maps each stored row to its row in the result. */
-    const places = new Int32Array(this.#size);
+    const resultRows = new Int32Array(this.#size);
     let next = 0;
     for (let position = 0; position < events.length; position++) {
       const event = events[position] as number;
@@ -221,7 +221,7 @@ export class Intervals {
       const outcome = this.#outcome.get(row);
       if ((event & 1) === 0) {
         const at = next++;
-        places[row] = at;
+        resultRows[row] = at;
         // No model has this many functions, so an earlier one is already reported as unknown.
         columns.f[at] = Math.min(numberOf(functionOf, this.#f.get(row)), FUNCTIONS_MAX - 1);
         columns.input[at] = this.#input.get(row);
@@ -231,18 +231,18 @@ export class Intervals {
         columns.key[at] = numberOf(keyOf, this.#key.get(row));
         columns.node[at] = numberOf(nodeOf, this.#node.get(row));
       } else if (outcome === OK) {
-        const at = places[row] as number;
+        const at = resultRows[row] as number;
         columns.output[at] = this.#output.get(row);
         columns.applied[at] = this.#applied.get(row) === NOT_APPLIED ? 0 : 1;
         columns.return[at] = position;
         columns.returnTime[at] = timeOf(event);
         columns.servedBy[at] = numberOf(nodeOf, this.#servedBy.get(row));
       } else if (outcome === FAIL) {
-        columns.return[places[row] as number] = FAILED;
+        columns.return[resultRows[row] as number] = FAILED;
       }
     }
     return {
-      columns: this.#failed === 0 ? columns : withRefusedApart(columns, FAILED),
+      columns: this.#failed === 0 ? columns : separateFailed(columns, FAILED),
       failed: this.#failed,
       nemesis: [],
       events: events.length,
@@ -250,18 +250,18 @@ export class Intervals {
     };
   }
 
-  #more(row: number): Interval['more'] {
+  #metadata(row: number): Interval['more'] {
     const { values } = this;
     const applied = this.#applied.get(row);
     const servedBy = values.value(this.#servedBy.get(row));
     const error = values.value(this.#error.get(row));
     const numbers = values.value(this.#numbers.get(row));
     return {
-      ...(applied === UNTOLD ? {} : { applied: applied === APPLIED }),
+      ...(applied === APPLIED_UNSET ? {} : { applied: applied === APPLIED }),
       ...(typeof servedBy === 'string' ? { servedBy } : {}),
       ...(typeof error === 'string' ? { error } : {}),
       ...Object.fromEntries(
-        NUMBERS.flatMap((name, i) => {
+        NUMERIC_FIELDS.flatMap((name, i) => {
           const number = listOf(numbers)[i] ?? null;
           return number === null ? [] : [[name, number]];
         }),
@@ -278,7 +278,7 @@ export class Intervals {
   }
 
   /** The earliest start time, which is the origin of the times in `columns`. */
-  get first(): Instant {
+  get first(): Timestamp {
     let first = 0;
     for (let row = 1; row < this.#size; row++) {
       const whole = this.#whole.get(2 * row) - this.#whole.get(2 * first);
@@ -302,7 +302,7 @@ export class Intervals {
     readonly processNames: ReadonlyMap<number, string>;
     readonly furtherProcesses: FurtherProcesses;
   } {
-    const sources = new Sources(this.values);
+    const sources = new ProcessAllocator(this.values);
     const sourceOf = new Int32Array(this.#size);
     for (let row = 0; row < this.#size; row++) sourceOf[row] = sources.of(this.#source.get(row));
     const processes = new Float64Array(this.#size);
@@ -317,16 +317,16 @@ export class Intervals {
 }
 
 /** The client number of operations that name no client. */
-const NOBODY = 0;
+const ANONYMOUS_CLIENT = 0;
 
 /** Allocates process numbers to the clients of a file, one for each overlapping operation. */
-class Sources {
+class ProcessAllocator {
   readonly #values: Values;
   readonly #numbers = new ProcessNumbers();
   /** Maps the value id of a client's name to its number, from 1. */
-  readonly #known = new Map<number, number>([[NULL, NOBODY]]);
+  readonly #known = new Map<number, number>([[NULL, ANONYMOUS_CLIENT]]);
   /** The primary process of each client. */
-  readonly #own = [0];
+  readonly #primary = [0];
   readonly #isBusy = [false];
   /** The additional processes of each client that are currently idle. */
   readonly #idle = new Map<number, number[]>();
@@ -334,7 +334,7 @@ class Sources {
   /** The first additional process number. */
   #from: number | undefined;
   #count = 0;
-  readonly #namesakes = new Doubles();
+  readonly #primaryByProcess = new DoubleColumn();
 
   constructor(values: Values) {
     this.#values = values;
@@ -346,41 +346,41 @@ class Sources {
     if (known !== undefined) return known;
     const name = this.#values.value(id);
     const process = this.#numbers.of(name);
-    if (process !== name) this.names.set(process, nameOf(name));
-    this.#known.set(id, this.#own.length);
+    if (process !== name) this.names.set(process, formatProcessName(name));
+    this.#known.set(id, this.#primary.length);
     this.#isBusy.push(false);
-    return this.#own.push(process) - 1;
+    return this.#primary.push(process) - 1;
   }
 
   /** Returns the process for an operation of the client that starts now. */
   begin(source: number): number {
-    if (source === NOBODY) return this.#another();
-    const own = this.#own[source] as number;
+    if (source === ANONYMOUS_CLIENT) return this.#allocate();
+    const own = this.#primary[source] as number;
     if (this.#isBusy[source] === true) {
       const idle = this.#idle.get(source)?.pop();
       if (idle !== undefined) return idle;
-      return this.#another(own);
+      return this.#allocate(own);
     }
     this.#isBusy[source] = true;
     return own;
   }
 
   get further(): FurtherProcesses {
-    return { from: this.#from ?? 0, of: this.#namesakes.first(this.#count) };
+    return { from: this.#from ?? 0, of: this.#primaryByProcess.first(this.#count) };
   }
 
   /** Allocates an extra process, which shares the name of `namesake` if that is given. */
-  #another(namesake?: number): number {
-    const process = this.#numbers.another();
+  #allocate(namesake?: number): number {
+    const process = this.#numbers.allocate();
     this.#from ??= process;
-    this.#namesakes.set(process - this.#from, namesake ?? process);
+    this.#primaryByProcess.set(process - this.#from, namesake ?? process);
     this.#count += 1;
     return process;
   }
 
   end(source: number, process: number): void {
-    if (source === NOBODY) return;
-    if (process === this.#own[source]) {
+    if (source === ANONYMOUS_CLIENT) return;
+    if (process === this.#primary[source]) {
       this.#isBusy[source] = false;
       return;
     }
@@ -390,13 +390,13 @@ class Sources {
   }
 }
 
-function nameOf(process: Json): string {
+function formatProcessName(process: Json): string {
   return typeof process === 'string' ? process : `process ${canonicalJson(process)}`;
 }
 
 /** Emits the events of intervals whose times are in nanoseconds. */
 export function emitIntervals(intervals: readonly Interval<number>[], emit: Emit): void {
-  const instant = (time: number): Instant => {
+  const instant = (time: number): Timestamp => {
     const whole = Math.floor(time);
     return { whole, rest: time - whole };
   };

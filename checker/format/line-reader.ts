@@ -8,7 +8,7 @@ export class LineReader implements EntryReader {
   /** The incomplete last line of the previous chunk. */
   #rest = '';
   #line = 1;
-  #passedOver = 0;
+  #skippedLines = 0;
 
   /** @param parse - parses one line; returns undefined to skip it, or throws EntryError */
   constructor(parse: (line: string) => Json | undefined) {
@@ -16,7 +16,7 @@ export class LineReader implements EntryReader {
   }
 
   get remarks(): readonly string[] {
-    const count = this.#passedOver;
+    const count = this.#skippedLines;
     return count === 0 ? [] : [`skipped lines that contain no operation (${count})`];
   }
 
@@ -38,7 +38,7 @@ export class LineReader implements EntryReader {
       try {
         const value = this.#parse(line);
         if (value !== undefined) entries.push({ value, line: this.#line, column: 1 });
-        else if (line.trim() !== '') this.#passedOver++;
+        else if (line.trim() !== '') this.#skippedLines++;
       } catch (error) {
         if (!(error instanceof EntryError)) throw error;
         const place = { line: this.#line, column: error.at + 1 };

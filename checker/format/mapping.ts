@@ -1,4 +1,4 @@
-import type { TimeUnit } from './instants.ts';
+import type { TimeUnit } from './timestamps.ts';
 
 /** Translates a file's field, type and function names to Gong's. */
 export interface Mapping {

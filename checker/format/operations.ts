@@ -3,20 +3,20 @@ import { canonicalJson, isArray, sameJson, type Fields } from '../history/json.t
 import { ANONYMOUS } from '../history/process-names.ts';
 import { isSteps, requestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
-import { described, nodeOf } from './described.ts';
-import { EntryError, shown, type Entry } from './entries.ts';
+import { extractMetadata, nodeOf } from './event-metadata.ts';
+import { EntryError, formatValue, type Entry } from './entries.ts';
 import { FieldNames, SUCCESS_FLAGS } from './field-names.ts';
-import { ANSWERS, CONDITIONAL, READS } from './functions.ts';
-import { Instants, type Clock, isUnended, type TimeUnit } from './instants.ts';
-import type { Emit, Interpreter, ToldEvent } from './interpreter.ts';
+import { NULLARY_FUNCTIONS, CONDITIONAL, READS } from './functions.ts';
+import { TimestampParser, type Clock, isUnended, type TimeUnit } from './timestamps.ts';
+import type { Emit, Interpreter, ParsedEvent } from './interpreter.ts';
 import { Intervals, type IntervalHistory } from './intervals.ts';
 import { KeyNames } from './key-names.ts';
 import type { Mapping } from './mapping.ts';
 import { ProcessNumbers } from './process-numbers.ts';
-import { ShapeProbe, tupleOf, type Shape, type ShapeOptions } from './shape.ts';
+import { ShapeProbe, parseTuple, type Shape, type ShapeOptions } from './shape.ts';
 import { Translation } from './translation.ts';
-import { truthOf } from './csv/truth.ts';
-import { eventTypeOf } from './type-words.ts';
+import { parseBoolean } from './csv/booleans.ts';
+import { eventTypeOf } from './event-type-aliases.ts';
 
 export interface OperationOptions extends ShapeOptions {
   /** The meaning of a read of nil: the key was absent, or the result is unknown (as in Knossos). */
@@ -33,7 +33,7 @@ export interface OperationOptions extends ShapeOptions {
 }
 
 /** Describes how the entries name their fields and where the columns are allocated. */
-export interface Source {
+export interface EntrySource {
   /**
    * - `exact`: fields have Gong's names.
    * - `own`: Gong's format, with additional fields that may have other names.
@@ -46,21 +46,21 @@ export interface Source {
 }
 
 /** The process number of the synthetic writes that set initial values. */
-const FIRST_WRITER = -1;
+const INITIAL_WRITER = -1;
 
 const TYPES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
 /** The functions of key-value stores, whose initial value is set with `put` instead of `write`. */
-const OF_STORES = ['get', 'put', 'append', 'delete'];
+const KEY_VALUE_FUNCTIONS = ['get', 'put', 'append', 'delete'];
 
-type Named = Fields & { readonly f: string };
-type Object_ = { readonly key: string | undefined; readonly value: Json };
+type FieldsWithFunction = Fields & { readonly f: string };
+type KeyedValue = { readonly key: string | undefined; readonly value: Json };
 
 /**
  * Converts entries with Jepsen's fields (`process`, `type`, `f`, `value`) to events. Entries are
  * either events in real-time order, or operations with `start` and `end` in any order. A failed
  * compare-and-set had no effect and reveals nothing about the current value.
  */
-export class Operations implements Interpreter {
+export class OperationInterpreter implements Interpreter {
   readonly #options: OperationOptions;
   /** Undefined if the format fixes the field names and the time unit. */
   readonly learn?: (entries: readonly Entry[]) => void;
@@ -68,7 +68,7 @@ export class Operations implements Interpreter {
   readonly #names: () => FieldNames | undefined;
   readonly processes: ProcessNumbers = new ProcessNumbers();
   readonly keys: KeyNames = new KeyNames();
-  readonly instants: Instants;
+  readonly instants: TimestampParser;
   /** The keys whose initial value has been written. */
   readonly #known = new Set<string | undefined>();
   readonly intervals: Intervals;
@@ -79,7 +79,7 @@ export class Operations implements Interpreter {
   hasTimes = false;
   readonly #probe: ShapeProbe;
   #shape: Shape;
-  readonly #isOwn: boolean;
+  readonly #isNativeFormat: boolean;
   /** Functions that transactions were invoked with. */
   readonly #invoked = new Set<Json | undefined>(['txn']);
   /** The `index` of the last event. NaN once an event has no index, or none above the previous one. */
@@ -90,7 +90,7 @@ export class Operations implements Interpreter {
   #keyed = 0;
   #keyless = 0;
   /** The number of operations with neither an end time nor a type. */
-  #unanswered = 0;
+  #withoutEnd = 0;
   /** The number of operations with an error but no type. */
   #erroneous = 0;
   /** Operations whose success a boolean field denies. */
@@ -98,13 +98,13 @@ export class Operations implements Interpreter {
   /** The number of reads of nil whose result counts as unknown. */
   unknownReads = 0;
 
-  constructor(options: OperationOptions, { fields, isShared }: Source = { fields: 'exact' }) {
+  constructor(options: OperationOptions, { fields, isShared }: EntrySource = { fields: 'exact' }) {
     this.#options = options;
     this.intervals = new Intervals(isShared);
     const { mapping, timeUnit = mapping?.timeUnit, dates } = options;
     const names = fields === 'fields' || fields === 'own' ? new FieldNames(mapping) : undefined;
     this.#names = typeof fields === 'function' ? fields : () => names;
-    this.#isOwn = fields === 'own';
+    this.#isNativeFormat = fields === 'own';
     this.#translation = new Translation(
       mapping,
       typeof fields === 'function' ? 'renamed' : fields,
@@ -112,7 +112,7 @@ export class Operations implements Interpreter {
     );
     this.#probe = new ShapeProbe(options);
     this.#shape = this.#probe.shape;
-    this.instants = new Instants({ unit: timeUnit, dates });
+    this.instants = new TimestampParser({ unit: timeUnit, dates });
     if (fields !== 'exact' || mapping !== undefined) this.learn = (entries) => this.#learn(entries);
   }
 
@@ -145,16 +145,16 @@ export class Operations implements Interpreter {
         `operations without a key (${this.#keyless}) are treated as one additional object`,
       );
     }
-    const [likeKey] = this.#keyed > 0 ? [] : (this.#names()?.likeKeys ?? []);
+    const [likeKey] = this.#keyed > 0 ? [] : (this.#names()?.keyLikeNames ?? []);
     if (likeKey !== undefined) {
       remarks.push(
         `all operations are treated as one object; if ${likeKey} is the key, pass --mapping ` +
           `FILE with {"fields":{"key":${JSON.stringify(likeKey)}}}`,
       );
     }
-    if (this.#unanswered > 0) {
+    if (this.#withoutEnd > 0) {
       remarks.push(
-        `operations without an end time (${this.#unanswered}) count as info: they may or may ` +
+        `operations without an end time (${this.#withoutEnd}) count as info: they may or may ` +
           'not have taken effect',
       );
     }
@@ -225,7 +225,7 @@ export class Operations implements Interpreter {
    * A read without a result is an error, because a misspelled field name would otherwise turn every
    * read into one of an absent key. The user can allow it with a flag, or by mapping the field.
    */
-  #lacksResult({ f, value, output }: Named): boolean {
+  #lacksResult({ f, value, output }: FieldsWithFunction): boolean {
     const { nil, isMissingValueNil = false } = this.#options;
     if (value !== undefined || output !== undefined) return false;
     if (!READS.includes(f) || nil !== 'absent') return false;
@@ -247,8 +247,8 @@ export class Operations implements Interpreter {
   }
 
   /** Translates a type and a function name in the same way as `take`. */
-  translated(words: { readonly type?: string; readonly f?: string }): Fields {
-    return this.#translation.of(words);
+  translate(names: { readonly type?: string; readonly f?: string }): Fields {
+    return this.#translation.of(names);
   }
 
   #learn(entries: readonly Entry[]): void {
@@ -258,23 +258,23 @@ export class Operations implements Interpreter {
     if (names === undefined) return;
     const { units } = names;
     const named = objects.map((each) => this.#translation.of(each));
-    this.#isNewestFirst = this.#runsBack(named);
-    const areWhole =
+    this.#isNewestFirst = this.#detectNewestFirst(named);
+    const areIntervals =
       named.some(({ start }) => start !== undefined) &&
       named.every(({ type }) => type !== 'invoke');
-    const fields = areWhole ? (['start', 'end'] as const) : (['time'] as const);
+    const fields = areIntervals ? (['start', 'end'] as const) : (['time'] as const);
     const times = named.flatMap((each) => fields.flatMap((field) => each[field] ?? []));
-    const told = [...fields, 'time' as const].map((field) => units.get(field)).find(Boolean);
+    const declared = [...fields, 'time' as const].map((field) => units.get(field)).find(Boolean);
     // Only Gong writes `appliedIndex`, and Gong's times are in nanoseconds.
-    const isOwn = this.#isOwn || names.has('appliedIndex');
-    this.instants.learn(times, told ?? (isOwn ? 'ns' : undefined));
+    const isOwn = this.#isNativeFormat || names.has('appliedIndex');
+    this.instants.learn(times, declared ?? (isOwn ? 'ns' : undefined));
   }
 
   /** Detects a newest-first log export: it starts with a completion, and its times decrease. */
-  #runsBack(named: readonly Fields[]): boolean {
+  #detectNewestFirst(named: readonly Fields[]): boolean {
     if (named[0]?.['type'] === 'invoke' || named.length < 2) return false;
     const { timeUnit: unit, dates } = this.#options;
-    const instants = new Instants({ unit, dates });
+    const instants = new TimestampParser({ unit, dates });
     try {
       const times = named.map(({ time }) => instants.of(time));
       return times.every((time, i) => {
@@ -291,33 +291,33 @@ export class Operations implements Interpreter {
   take(entry: Entry, emit: Emit): string | undefined {
     const { value } = entry;
     if (!isObject(value)) {
-      return `${shown(value)} is not an operation, expected process, type, f and value`;
+      return `${formatValue(value)} is not an operation, expected process, type, f and value`;
     }
-    const translated = this.#translation.of(value);
-    const fields = this.#shape.isTransactional ? this.#asTransaction(translated) : translated;
+    const translate = this.#translation.of(value);
+    const fields = this.#shape.isTransactional ? this.#asTransaction(translate) : translate;
     const { f } = fields;
-    if (typeof f !== 'string') return `f is ${shown(f)}, expected a name${hintOnFunction(f)}`;
+    if (typeof f !== 'string') return `f is ${formatValue(f)}, expected a name${functionHint(f)}`;
     // Gong's format and logs of transactions allow any additional fields in events.
     const isEvent =
-      (this.#isOwn || this.#shape.isTransactional) &&
+      (this.#isNativeFormat || this.#shape.isTransactional) &&
       (this.hasEvents || fields['type'] === 'invoke');
-    const isWhole = !isEvent && fields['start'] !== undefined;
+    const isInterval = !isEvent && fields['start'] !== undefined;
     // In a CSV file with start and end columns, the start cell may be empty.
-    if (!isEvent && !isWhole && fields['end'] !== undefined) {
-      return `start is ${shown(fields['start'])}, expected a number or a date`;
+    if (!isEvent && !isInterval && fields['end'] !== undefined) {
+      return `start is ${formatValue(fields['start'])}, expected a number or a date`;
     }
-    if (isWhole ? this.hasEvents : this.intervals.size > 0) {
+    if (isInterval ? this.hasEvents : this.intervals.size > 0) {
       return 'the file mixes events with operations that have a start and an end';
     }
     const { applied = null } = fields;
     if (applied !== null && typeof applied !== 'boolean') {
-      return `applied is ${shown(applied)}, expected true or false`;
+      return `applied is ${formatValue(applied)}, expected true or false`;
     }
     // A literal type `ok` is unambiguous and overrides any flags.
     const isDenied = value['type'] !== 'ok' && this.#isDenied(fields);
     const named = isDenied ? { ...fields, f, type: 'info' } : { ...fields, f };
     try {
-      if (isWhole) return this.#takeInterval(named, entry);
+      if (isInterval) return this.#takeInterval(named, entry);
       if (fields['process'] === 'nemesis') return this.#takeEvent(named, entry, emit);
       this.number(typeof value['index'] === 'number' ? value['index'] : Number.NaN);
       return this.#shape.hasCompletionsOnly
@@ -337,7 +337,7 @@ export class Operations implements Interpreter {
       return false;
     if (fields['type'] === undefined && fields['start'] === undefined) return false;
     const isDenied = SUCCESS_FLAGS.some(
-      ([field, denial]) => truthOf(fields[field] ?? null) === denial,
+      ([field, denial]) => parseBoolean(fields[field] ?? null) === denial,
     );
     if (isDenied) this.#denied++;
     return isDenied;
@@ -360,7 +360,7 @@ export class Operations implements Interpreter {
   }
 
   /** An entry of a history without invocations stands for both events. */
-  #takeCompletion(fields: Named, entry: Entry, emit: Emit): string | undefined {
+  #takeCompletion(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
     if (fields['type'] === 'invoke') {
       return 'an invocation follows completions that have none, expected an invocation for each transaction or for none';
     }
@@ -382,7 +382,7 @@ export class Operations implements Interpreter {
 
   end(emit: Emit): void {
     this.intervals.emit(this.instants.nsPerUnit, (event, location) => {
-      if (event.type === 'invoke') this.#first(event, (first) => emit(first, location));
+      if (event.type === 'invoke') this.#emitInitialWrite(event, (first) => emit(first, location));
       emit(event, location);
     });
   }
@@ -394,13 +394,13 @@ export class Operations implements Interpreter {
       : this.intervals.columns(this.instants.nsPerUnit);
   }
 
-  #takeEvent(fields: Named, entry: Entry, emit: Emit): string | undefined {
+  #takeEvent(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
     const { f } = fields;
-    const told = TYPES.find((one) => one === fields['type']);
+    const declared = TYPES.find((one) => one === fields['type']);
     // Jepsen's formats record an observed CAS mismatch as `fail` with `applied` false.
-    const type = told === 'fail' && fields['applied'] === false ? 'ok' : told;
+    const type = declared === 'fail' && fields['applied'] === false ? 'ok' : declared;
     if (type === undefined) {
-      return `type is ${shown(fields['type'])}, expected invoke, ok, fail or info${this.#hintOf(fields['type'])}`;
+      return `type is ${formatValue(fields['type'])}, expected invoke, ok, fail or info${this.#typeHint(fields['type'])}`;
     }
     const time = this.#timeOf(fields['time']);
     if (!this.hasEvents && this.#isNewestFirst) {
@@ -414,76 +414,78 @@ export class Operations implements Interpreter {
     }
     const process = this.#processOf(fields['process']);
     if (process === undefined) {
-      return `process is ${shown(fields['process'])}, expected a number or a name`;
+      return `process is ${formatValue(fields['process'])}, expected a number or a name`;
     }
-    if (type === 'ok' && this.#lacksResult(fields)) return NO_RESULT;
-    if (type === 'ok' && isUnclear(fields)) return unclear(fields);
-    const needsPair = type === 'invoke' || (type === 'ok' && ANSWERS.includes(f));
-    const object = this.#objectOf(fields, value, needsPair);
+    if (type === 'ok' && this.#lacksResult(fields)) return MISSING_RESULT_MESSAGE;
+    if (type === 'ok' && isAmbiguousCasOutput(fields)) return ambiguousCasMessage(fields);
+    const needsPair = type === 'invoke' || (type === 'ok' && NULLARY_FUNCTIONS.includes(f));
+    const object = this.#splitKey(fields, value, needsPair);
     if (typeof object === 'string') return object;
     if (type === 'invoke') this.count(object.key !== undefined);
     const event = {
       time,
-      ...described(fields, type),
-      ...this.#ended(type, f, object.value, (fields['output'] ?? null) !== null),
+      ...extractMetadata(fields, type),
+      ...this.#interpretResult(type, f, object.value, (fields['output'] ?? null) !== null),
       process,
       f,
       ...(object.key === undefined ? {} : { key: object.key }),
     };
-    if (type === 'invoke') this.#first(event, (first) => emit(first, entry));
+    if (type === 'invoke') this.#emitInitialWrite(event, (first) => emit(first, entry));
     emit(event, entry);
     if (type === 'info') this.processes.retire(process);
     return undefined;
   }
 
-  #takeInterval(fields: Named, { line, column }: Entry): string | undefined {
+  #takeInterval(fields: FieldsWithFunction, { line, column }: Entry): string | undefined {
     const { f, start, end, process = null } = fields;
     const isEndless = isUnended(start, end);
     const isErroneous = isError(fields['error']);
-    if (fields['type'] === undefined && isEndless) this.#unanswered++;
+    if (fields['type'] === undefined && isEndless) this.#withoutEnd++;
     else if (fields['type'] === undefined && isErroneous) this.#erroneous++;
     const type = fields['type'] ?? (isEndless || isErroneous ? 'info' : 'ok');
     const outcome = TYPES.find((one) => one === type);
     if (outcome === undefined || outcome === 'invoke') {
-      return `type is ${shown(type)}, expected an outcome: ok, fail or info${this.#hintOf(type)}`;
+      return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#typeHint(type)}`;
     }
     const from = this.instants.of(start);
-    if (from === undefined) return `start is ${shown(start)}, expected a number or a date`;
+    if (from === undefined) return `start is ${formatValue(start)}, expected a number or a date`;
     // The end time of an indeterminate operation is irrelevant.
     const to = outcome === 'info' ? undefined : this.instants.of(end);
     if (to === undefined && outcome !== 'info') {
-      return `end is ${shown(end)}, expected a number or a date (none where type is info)`;
+      return `end is ${formatValue(end)}, expected a number or a date (none where type is info)`;
     }
     if (to !== undefined && (to.whole - from.whole || to.rest - from.rest) < 0)
-      return `end is ${shown(end)}, before start (${shown(start)})`;
-    if (outcome === 'ok' && this.#lacksResult(fields)) return NO_RESULT;
-    if (outcome === 'ok' && isUnclear(fields)) return unclear(fields);
+      return `end is ${formatValue(end)}, before start (${formatValue(start)})`;
+    if (outcome === 'ok' && this.#lacksResult(fields)) return MISSING_RESULT_MESSAGE;
+    if (outcome === 'ok' && isAmbiguousCasOutput(fields)) return ambiguousCasMessage(fields);
     const { value = null, input = null, output = null } = fields;
     const isIdle = outcome !== 'ok' && READS.includes(f);
-    const object = this.#objectOf(fields, input ?? value ?? output, !isIdle);
+    const object = this.#splitKey(fields, input ?? value ?? output, !isIdle);
     if (typeof object === 'string') return object;
     this.count(object.key !== undefined);
     this.hasTimes = true;
-    const key = this.#shape.isIndependent ? tupleOf(input ?? value ?? output, f)?.key : undefined;
+    const key = this.#shape.isIndependent
+      ? parseTuple(input ?? value ?? output, f)?.key
+      : undefined;
     const withoutKey = (its: Json): Json => {
-      const pair = key === undefined ? undefined : tupleOf(its, f);
+      const pair = key === undefined ? undefined : parseTuple(its, f);
       return pair !== undefined && sameJson(pair.key, key ?? null) ? pair.value : its;
     };
-    const asked = withoutKey(input ?? (ANSWERS.includes(f) ? null : value));
-    const answer = this.#ended(outcome, f, withoutKey(output ?? value), output !== null);
+    const requested = withoutKey(input ?? (NULLARY_FUNCTIONS.includes(f) ? null : value));
+    const answer = this.#interpretResult(outcome, f, withoutKey(output ?? value), output !== null);
     this.intervals.add({
       start: from,
       end: to,
       outcome: answer.type === 'fail' ? 'fail' : outcome,
       process:
-        typeof process === 'string' && WHOLE_NUMBER.test(process)
+        typeof process === 'string' && INTEGER_PATTERN.test(process)
           ? Number.parseInt(process, 10)
           : process,
-      input: f === 'txn' ? requestedSteps(asked, answer.value, outcome === 'ok') : asked,
+      input: f === 'txn' ? requestedSteps(requested, answer.value, outcome === 'ok') : requested,
       output: answer.value,
       common: { f, ...(object.key === undefined ? {} : { key: object.key }), ...nodeOf(fields) },
       more: {
-        ...described(fields, outcome),
+        ...extractMetadata(fields, outcome),
         ...(answer.applied === undefined ? {} : { applied: answer.applied }),
       },
       location: { line, column },
@@ -492,7 +494,7 @@ export class Operations implements Interpreter {
   }
 
   /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
-  #hintOf(type: Json | undefined): string {
+  #typeHint(type: Json | undefined): string {
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
     const types = JSON.stringify({ types: { [type]: 'info' } });
     return `; to treat it as indeterminate, pass --mapping FILE with ${types}`;
@@ -509,7 +511,7 @@ export class Operations implements Interpreter {
   #processOf(process: Json | undefined): number | undefined {
     if (process === null && this.#shape.isTransactional) return this.processes.of(ANONYMOUS);
     if (typeof process === 'string' && process !== '') {
-      const isNumber = WHOLE_NUMBER.test(process);
+      const isNumber = INTEGER_PATTERN.test(process);
       return this.processes.of(isNumber ? Number.parseInt(process, 10) : process);
     }
     return typeof process === 'number' && Number.isSafeInteger(process)
@@ -523,11 +525,11 @@ export class Operations implements Interpreter {
    * @param needsPair - false for a completion that may hold an error or a status instead of the
    *   pair; it takes the key of its invocation
    */
-  #objectOf({ key = null, f }: Fields, value: Json, needsPair: boolean): Object_ | string {
+  #splitKey({ key = null, f }: Fields, value: Json, needsPair: boolean): KeyedValue | string {
     if (!this.#shape.isIndependent) {
       return { key: key === null ? undefined : this.keys.of(key), value };
     }
-    const tuple = tupleOf(value, f);
+    const tuple = parseTuple(value, f);
     if (tuple !== undefined) return { key: this.keys.of(tuple.key), value: tuple.value };
     if (!needsPair) return { key: undefined, value };
     const expected = f === 'cas' ? '[key [from to]]' : '[key value]';
@@ -535,10 +537,10 @@ export class Operations implements Interpreter {
       this.#options.isIndependent === 'auto'
         ? ', as in earlier operations; --no-independent treats pairs as values of one object'
         : ' of an independent object';
-    return `value is ${shown(value)}, expected a pair ${expected}${choice}`;
+    return `value is ${formatValue(value)}, expected a pair ${expected}${choice}`;
   }
 
-  #ended(
+  #interpretResult(
     type: EventType,
     f: string,
     value: Json,
@@ -561,22 +563,22 @@ export class Operations implements Interpreter {
   #isCondition(f: string, isOutput: boolean): boolean {
     const names = this.#names();
     // In Gong's format, the field `value` never says whether a condition held.
-    if (this.#isOwn && !isOutput) return false;
+    if (this.#isNativeFormat && !isOutput) return false;
     return names !== undefined && CONDITIONAL.includes(f) && !names.has('applied');
   }
 
   /** Emits a write of the initial value before the first operation on a key. */
-  #first(
-    { key, f, time }: Pick<ToldEvent, 'key' | 'f' | 'time'>,
-    emit: (event: ToldEvent) => void,
+  #emitInitialWrite(
+    { key, f, time }: Pick<ParsedEvent, 'key' | 'f' | 'time'>,
+    emit: (event: ParsedEvent) => void,
   ): void {
     const { initial = null } = this.#options;
     if (initial === null || this.#known.has(key)) return;
     this.#known.add(key);
     const write = {
       time,
-      process: FIRST_WRITER,
-      f: OF_STORES.includes(f) ? 'put' : 'write',
+      process: INITIAL_WRITER,
+      f: KEY_VALUE_FUNCTIONS.includes(f) ? 'put' : 'write',
       value: initial,
       ...(key === undefined ? {} : { key }),
     };
@@ -585,20 +587,20 @@ export class Operations implements Interpreter {
   }
 }
 
-const NO_RESULT =
+const MISSING_RESULT_MESSAGE =
   'the read has no value, expected its result (null or nil for an absent key); if such reads ' +
   'omit the value field, pass --nil absent';
 /** Matches an integer, including the form 1.0 that spreadsheets and data frames write. */
-export const WHOLE_NUMBER: RegExp = /^-?\d{1,15}(?:\.0*)?$/;
+export const INTEGER_PATTERN: RegExp = /^-?\d{1,15}(?:\.0*)?$/;
 
 /** Whether a CAS output could be either the observed value or a success code. */
-function isUnclear({ f, output = null, applied }: Named): boolean {
+function isAmbiguousCasOutput({ f, output = null, applied }: FieldsWithFunction): boolean {
   if (f !== 'cas' || typeof applied === 'boolean') return false;
   return typeof output === 'number' || (typeof output === 'string' && eventTypeOf(output) !== 'ok');
 }
 
-function unclear({ output }: Named): string {
-  return `output of cas is ${shown(output)}, expected true or false to indicate whether it swapped the value`;
+function ambiguousCasMessage({ output }: FieldsWithFunction): string {
+  return `output of cas is ${formatValue(output)}, expected true or false to indicate whether it swapped the value`;
 }
 
 /** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
@@ -616,7 +618,7 @@ function valueAt(type: EventType, { value = null, input, output }: Fields): Json
   return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
 }
 
-function hintOnFunction(f: Json | undefined): string {
+function functionHint(f: Json | undefined): string {
   if (f === undefined)
     return '; to select the function field, pass --mapping FILE with {"fields":{"f":"NAME"}}';
   if (typeof f !== 'number' && typeof f !== 'boolean') return '';

@@ -9,7 +9,7 @@ import { canonicalJson } from '../history/json.ts';
 export class ProcessNumbers {
   /** The assigned numbers, by the canonical JSON of the original name. */
   readonly #numbers = new Map<string, number>();
-  readonly #given = new Set<number>();
+  readonly #assigned = new Set<number>();
   readonly #retired = new Set<number>();
   readonly #names = new Map<number, string>();
   #next = 0;
@@ -27,18 +27,22 @@ export class ProcessNumbers {
   }
 
   of(process: Json): number {
-    if (typeof process === 'number' && !this.#given.has(process) && !this.#retired.has(process)) {
-      this.seen(process);
+    if (
+      typeof process === 'number' &&
+      !this.#assigned.has(process) &&
+      !this.#retired.has(process)
+    ) {
+      this.reserve(process);
       return process;
     }
     const name = canonicalJson(process);
     const known = this.#numbers.get(name);
     if (known !== undefined && !this.#retired.has(known)) return known;
     this.hasSplitClients ||=
-      known !== undefined || (typeof process === 'number' && !this.#given.has(process));
-    const number = this.another();
+      known !== undefined || (typeof process === 'number' && !this.#assigned.has(process));
+    const number = this.allocate();
     this.#numbers.set(name, number);
-    this.#given.add(number);
+    this.#assigned.add(number);
     this.#names.set(number, typeof process === 'string' ? process : `process ${name}`);
     return number;
   }
@@ -49,12 +53,12 @@ export class ProcessNumbers {
   }
 
   /** Reserves the number of a numeric process. */
-  seen(process: number): void {
+  reserve(process: number): void {
     if (process >= this.#next) this.#next = process + 1;
   }
 
   /** Returns an unused process number. */
-  another(): number {
+  allocate(): number {
     return this.#next++;
   }
 }

@@ -1,7 +1,7 @@
 import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
 import { isReadStep, isSteps, type RecordedStep } from '../steps.ts';
-import { ANSWERS, READS } from './functions.ts';
+import { NULLARY_FUNCTIONS, READS } from './functions.ts';
 
 /** The structure of a history's values. */
 export interface Shape {
@@ -20,9 +20,14 @@ export interface ShapeOptions {
 }
 
 /** Functions of collections and registers, whose arguments may resemble steps by chance. */
-const OF_OBJECTS: readonly (Json | undefined)[] = ['add', 'push', 'enqueue', 'cas'];
+const NON_TRANSACTIONAL_FUNCTIONS: readonly (Json | undefined)[] = [
+  'add',
+  'push',
+  'enqueue',
+  'cas',
+];
 /** A history is not transactional if this many entries show no steps. */
-const EMPTY_MAX = 1000;
+const ENTRIES_WITHOUT_STEPS_MAX = 1000;
 /** Steps under the name `read` or `write` count after this many entries without a contradiction. */
 const CONFIRMATIONS = 64;
 
@@ -72,7 +77,7 @@ export class ShapeProbe {
     const isRequest = type === 'invoke' || start !== undefined;
     if (isRequest) this.#hasInvocations ??= true;
     const recorded = (type === 'invoke' ? input : (output ?? input)) ?? value;
-    const pair = isSteps(recorded) ? undefined : tupleOf(recorded, f);
+    const pair = isSteps(recorded) ? undefined : parseTuple(recorded, f);
     if (key !== null || isSteps(recorded)) this.#isIndependent ??= false;
     else if (isSteps(pair?.value)) this.#isIndependent ??= true;
     else if (isRequest)
@@ -83,7 +88,7 @@ export class ShapeProbe {
       this.#addSteps(f, inner, type !== 'invoke');
     } else if (isRequest || type === 'ok') {
       const isEmpty = inner === null || (isArray(inner) && inner.length === 0);
-      const isOpen = isEmpty && this.#entries < EMPTY_MAX;
+      const isOpen = isEmpty && this.#entries < ENTRIES_WITHOUT_STEPS_MAX;
       if (!isOpen && (isRequest || f !== 'txn')) this.#isTransactional ??= false;
     }
     this.#entries++;
@@ -91,7 +96,7 @@ export class ShapeProbe {
 
   /** @param isArgument - false for a row whose single value may be the result */
   #addRequest(f: Json | undefined, value: Json, isArgument: boolean): void {
-    const pair = tupleOf(value, f);
+    const pair = parseTuple(value, f);
     const isCas = f === 'cas';
     if (pair === undefined || pair.key === null || (isCas && !isPair(pair.value))) {
       this.#isIndependent ??= false;
@@ -100,7 +105,8 @@ export class ShapeProbe {
     this.#pairs++;
     // A CAS between two pairs has a pair in the place of the key.
     const isKeyedCas = isCas && !isArray(pair.key);
-    const isKeyedRead = isArgument && pair.value === null && ANSWERS.some((name) => name === f);
+    const isKeyedRead =
+      isArgument && pair.value === null && NULLARY_FUNCTIONS.some((name) => name === f);
     if (isKeyedCas || isKeyedRead) this.#isIndependent ??= true;
   }
 
@@ -114,7 +120,11 @@ export class ShapeProbe {
       steps.every((step) => isReadStep(step) && step.length < 3);
     if (f === undefined || f === 'txn' || steps.some(([verb]) => verb === 'append')) {
       this.#isTransactional ??= true;
-    } else if (OF_OBJECTS.includes(f) || isData || (isRead && !steps.every(isReadStep))) {
+    } else if (
+      NON_TRANSACTIONAL_FUNCTIONS.includes(f) ||
+      isData ||
+      (isRead && !steps.every(isReadStep))
+    ) {
       this.#isTransactional ??= false;
     } else if (this.#entriesWithSteps === CONFIRMATIONS) {
       this.#isTransactional ??= true;
@@ -129,7 +139,7 @@ export interface Tuple {
 }
 
 /** Jepsen prints a tuple as a pair or as a record. A CAS may also be flat: `[key from to]`. */
-export function tupleOf(recorded: Json, f?: Json): Tuple | undefined {
+export function parseTuple(recorded: Json, f?: Json): Tuple | undefined {
   if (isArray(recorded)) {
     const [key = null, value = null] = recorded;
     if (f === 'cas' && recorded.length === 3) return { key, value: recorded.slice(1) };

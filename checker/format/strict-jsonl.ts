@@ -1,6 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { fieldsOf, type Fields } from '../history/json.ts';
-import { decisiveMeaningOf, type FieldName } from './field-names.ts';
+import { findSemanticField, type FieldName } from './field-names.ts';
 import { FIELDS } from './json/json-fields.ts';
 import { toEvent } from './json/jsonl.ts';
 import { ShapeProbe, type ShapeOptions } from './shape.ts';
@@ -18,13 +18,13 @@ const overriding = new Map<string, boolean>();
 export function isOverriding(name: string): boolean {
   const known = overriding.get(name);
   if (known !== undefined) return known;
-  const is = !FIELDS.has(name) && OVERRIDING.includes(decisiveMeaningOf(name));
+  const is = !FIELDS.has(name) && OVERRIDING.includes(findSemanticField(name));
   if (overriding.size < NAMES_MAX) overriding.set(name, is);
   return is;
 }
 
 /** The name of a field that the strict reader would ignore, although it may change the operation. */
-export function ignoredField(fields: Fields): string | undefined {
+export function findIgnoredField(fields: Fields): string | undefined {
   const { type, process, applied } = fields;
   if (type === 'fail' && applied === false) return 'applied';
   if (process === 'nemesis' || (type !== 'invoke' && type !== 'ok')) return undefined;
@@ -40,10 +40,10 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
   let isFirst = true;
   let hasClients = false;
   for (const line of head.split('\n')) {
-    const fields = parsed(line);
+    const fields = tryParse(line);
     if (fields === undefined) continue;
-    if (ignoredField(fields) !== undefined) return false;
-    if (isFirst && !isOwnEvent(fields)) return false;
+    if (findIgnoredField(fields) !== undefined) return false;
+    if (isFirst && !isNativeEvent(fields)) return false;
     isFirst = false;
     hasClients ||= fields['process'] !== 'nemesis';
     if (!probe.isSettled) probe.add(fields);
@@ -55,13 +55,13 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
 }
 
 /** Gong counts from the start of a run. Nanoseconds since 1970 need the exact arithmetic of the general reader. */
-function isOwnEvent(fields: Fields): boolean {
+function isNativeEvent(fields: Fields): boolean {
   const event = toEvent(fields);
   return typeof event !== 'string' && event.time <= Number.MAX_SAFE_INTEGER;
 }
 
 /** Returns undefined for invalid JSON, which the strict reader reports later. */
-function parsed(line: string): Fields | undefined {
+function tryParse(line: string): Fields | undefined {
   try {
     return fieldsOf(JSON.parse(line) as Json);
   } catch {

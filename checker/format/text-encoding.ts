@@ -4,7 +4,7 @@ export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 /** The number of leading bytes that determine the encoding. */
 const HEAD_BYTES = 4;
 /** A UTF-8 lead byte without continuation, emitted to mark a truncated character. */
-const CUT = 0xef;
+const TRUNCATION_BYTE = 0xef;
 const NONE = -1;
 
 /**
@@ -39,9 +39,9 @@ export class PlainText {
   #high = NONE;
 
   /** Returns the characters that this chunk completes. The result may alias the chunk. */
-  push(piece: Uint8Array): Uint8Array {
-    if (this.#encoding !== undefined) return this.#plain(piece);
-    const head = this.#head.length === 0 ? piece : joined(this.#head, piece);
+  push(chunk: Uint8Array): Uint8Array {
+    if (this.#encoding !== undefined) return this.#transcode(chunk);
+    const head = this.#head.length === 0 ? chunk : concatBytes(this.#head, chunk);
     if (head.length < HEAD_BYTES) {
       this.#head = new Uint8Array(head);
       return new Uint8Array(0);
@@ -55,29 +55,29 @@ export class PlainText {
     const isCut = this.#byte !== NONE || this.#high !== NONE;
     this.#byte = NONE;
     this.#high = NONE;
-    return isCut ? Uint8Array.of(CUT) : new Uint8Array(0);
+    return isCut ? Uint8Array.of(TRUNCATION_BYTE) : new Uint8Array(0);
   }
 
   #begin(head: Uint8Array): Uint8Array {
     this.#encoding = encodingOf(head);
-    if (this.#encoding === 'utf-8') return head.subarray(hasMark(head) ? 3 : 0);
+    if (this.#encoding === 'utf-8') return head.subarray(hasUtf8Bom(head) ? 3 : 0);
     const isMarked = head[0] === 0xff || head[0] === 0xfe;
-    return this.#plain(head.subarray(isMarked ? 2 : 0));
+    return this.#transcode(head.subarray(isMarked ? 2 : 0));
   }
 
-  #plain(piece: Uint8Array): Uint8Array {
-    if (this.#encoding === 'utf-8') return piece;
+  #transcode(chunk: Uint8Array): Uint8Array {
+    if (this.#encoding === 'utf-8') return chunk;
     const isLittle = this.#encoding === 'utf-16le';
     // Each code unit, including one left over from the last chunk, needs at most three bytes.
-    const plain = new Uint8Array(3 * ((piece.length >>> 1) + 2));
+    const plain = new Uint8Array(3 * ((chunk.length >>> 1) + 2));
     let end = 0;
     let first = this.#byte;
-    for (const byte of piece) {
+    for (const byte of chunk) {
       if (first === NONE) {
         first = byte;
         continue;
       }
-      end = this.#half(isLittle ? first | (byte << 8) : (first << 8) | byte, plain, end);
+      end = this.#writeCodeUnit(isLittle ? first | (byte << 8) : (first << 8) | byte, plain, end);
       first = NONE;
     }
     this.#byte = first;
@@ -85,48 +85,48 @@ export class PlainText {
   }
 
   /** Encodes one UTF-16 code unit and returns the next output offset. */
-  #half(half: number, plain: Uint8Array, start: number): number {
+  #writeCodeUnit(codeUnit: number, plain: Uint8Array, start: number): number {
     let at = start;
     if (this.#high !== NONE) {
       const high = this.#high;
       this.#high = NONE;
-      if (half >= 0xdc00 && half < 0xe000) {
-        const character = 0x10000 + ((high - 0xd800) << 10) + (half - 0xdc00);
+      if (codeUnit >= 0xdc00 && codeUnit < 0xe000) {
+        const character = 0x10000 + ((high - 0xd800) << 10) + (codeUnit - 0xdc00);
         plain[at++] = 0xf0 | (character >>> 18);
         plain[at++] = 0x80 | ((character >>> 12) & 0x3f);
         plain[at++] = 0x80 | ((character >>> 6) & 0x3f);
         plain[at++] = 0x80 | (character & 0x3f);
         return at;
       }
-      at = threeBytes(high, plain, at);
+      at = writeThreeBytes(high, plain, at);
     }
-    if (half >= 0xd800 && half < 0xdc00) {
-      this.#high = half;
-    } else if (half < 0x80) {
-      plain[at++] = half;
-    } else if (half < 0x800) {
-      plain[at++] = 0xc0 | (half >>> 6);
-      plain[at++] = 0x80 | (half & 0x3f);
+    if (codeUnit >= 0xd800 && codeUnit < 0xdc00) {
+      this.#high = codeUnit;
+    } else if (codeUnit < 0x80) {
+      plain[at++] = codeUnit;
+    } else if (codeUnit < 0x800) {
+      plain[at++] = 0xc0 | (codeUnit >>> 6);
+      plain[at++] = 0x80 | (codeUnit & 0x3f);
     } else {
-      at = threeBytes(half, plain, at);
+      at = writeThreeBytes(codeUnit, plain, at);
     }
     return at;
   }
 }
 
 /** A lone surrogate becomes three bytes that are invalid UTF-8 (RFC 3629, section 3). */
-function threeBytes(half: number, plain: Uint8Array, at: number): number {
-  plain[at] = 0xe0 | (half >>> 12);
-  plain[at + 1] = 0x80 | ((half >>> 6) & 0x3f);
-  plain[at + 2] = 0x80 | (half & 0x3f);
+function writeThreeBytes(codeUnit: number, plain: Uint8Array, at: number): number {
+  plain[at] = 0xe0 | (codeUnit >>> 12);
+  plain[at + 1] = 0x80 | ((codeUnit >>> 6) & 0x3f);
+  plain[at + 2] = 0x80 | (codeUnit & 0x3f);
   return at + 3;
 }
 
-function hasMark([a, b, c]: Uint8Array): boolean {
+function hasUtf8Bom([a, b, c]: Uint8Array): boolean {
   return a === 0xef && b === 0xbb && c === 0xbf;
 }
 
-export function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
+export function concatBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
   const both = new Uint8Array(a.length + b.length);
   both.set(a);
   both.set(b, a.length);

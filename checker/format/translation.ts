@@ -2,13 +2,13 @@ import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
 import { isReadStep, isSteps } from '../steps.ts';
-import { FieldNames, NEEDED, type FieldName } from './field-names.ts';
-import { ANSWERS } from './functions.ts';
+import { FieldNames, ESSENTIAL_FIELDS, type FieldName } from './field-names.ts';
+import { NULLARY_FUNCTIONS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
-import { plainName } from './plain-name.ts';
-import { tupleOf } from './shape.ts';
-import { truthOf } from './csv/truth.ts';
-import { eventTypeOf, outcomeOfHttp } from './type-words.ts';
+import { normalizeName } from './normalize-name.ts';
+import { parseTuple } from './shape.ts';
+import { parseBoolean } from './csv/booleans.ts';
+import { eventTypeOf, outcomeOfHttp } from './event-type-aliases.ts';
 
 /** Maps normalized function names and their aliases to the canonical names. */
 const FUNCTIONS: ReadonlyMap<string, string> = new Map([
@@ -76,7 +76,7 @@ export class Translation {
     const fields = Object.entries(this.#mapping.fields ?? {}) as [FieldName, string][];
     return fields.find(
       ([ours, theirs]) =>
-        (NEEDED.includes(ours) || (needsResult && theirs === this.resultField)) &&
+        (ESSENTIAL_FIELDS.includes(ours) || (needsResult && theirs === this.resultField)) &&
         !isFound(ours, theirs),
     )?.[1];
   }
@@ -93,7 +93,7 @@ export class Translation {
       ...(isHiding('input', hasArgumentInValue) ? (['input'] as const) : []),
       ...(isHiding('output', hasResultInValue) ? (['output'] as const) : []),
     ];
-    this.#status = statusOf(named);
+    this.#status = findSharedStatus(named);
   }
 
   #isMapped(ours: FieldName): boolean {
@@ -123,10 +123,10 @@ export class Translation {
 
   /** Returns the entry with Gong's names. */
   of(entry: Fields): Fields {
-    const fields = this.#named(entry);
+    const fields = this.#renameFields(entry);
     for (const [ours, path] of this.#paths) {
       delete fields[ours];
-      const value = at(entry, path);
+      const value = getByPath(entry, path);
       if (value === undefined) continue;
       fields[ours] = value;
       this.#found.add(path);
@@ -138,19 +138,19 @@ export class Translation {
     }
     if (typeof f === 'string') fields['f'] = this.#functionOf(f);
     else if (typeof f === 'number' || typeof f === 'boolean') {
-      fields['f'] = mappedOf(this.#mapping.functions, String(f)) ?? f;
+      fields['f'] = lookUpMapping(this.#mapping.functions, String(f)) ?? f;
     }
     if (this.#isOutputHiding(fields)) delete fields['output'];
     const { output } = fields;
     // Values such as `no` and 0 also mean false.
-    if (applied !== undefined) fields['applied'] = truthOf(applied) ?? applied;
+    if (applied !== undefined) fields['applied'] = parseBoolean(applied) ?? applied;
     if (typeof output === 'string' && fields['f'] === 'cas') {
-      fields['output'] = truthOf(output) ?? output;
+      fields['output'] = parseBoolean(output) ?? output;
     }
     return fields;
   }
 
-  #named(entry: Fields): Record<string, Json> {
+  #renameFields(entry: Fields): Record<string, Json> {
     const names = this.#names;
     if (names === undefined) return { ...entry };
     const fields: Record<string, Json> = {};
@@ -164,20 +164,21 @@ export class Translation {
   }
 
   #typeOf(theirs: string): string {
-    const mapped = mappedOf(this.#mapping.types, theirs);
+    const mapped = lookUpMapping(this.#mapping.types, theirs);
     if (mapped !== undefined) return mapped;
     const ours = eventTypeOf(theirs) ?? outcomeOfHttp(theirs);
     // A format with fixed field names also has fixed type names, apart from letter case.
-    const isKnown = this.#names !== undefined || ours === plainName(theirs);
+    const isKnown = this.#names !== undefined || ours === normalizeName(theirs);
     return isKnown ? (ours ?? theirs) : theirs;
   }
 
   #functionOf(theirs: string): string {
     const known = this.#functions.get(theirs);
     if (known !== undefined) return known;
-    const mapped = mappedOf(this.#mapping.functions, theirs);
+    const mapped = lookUpMapping(this.#mapping.functions, theirs);
     const ours =
-      mapped ?? (this.#hasExactFunctions ? theirs : (FUNCTIONS.get(plainName(theirs)) ?? theirs));
+      mapped ??
+      (this.#hasExactFunctions ? theirs : (FUNCTIONS.get(normalizeName(theirs)) ?? theirs));
     // The cache is bounded, because a file may contain any number of names.
     if (this.#functions.size < FUNCTIONS_MAX) this.#functions.set(theirs, ours);
     return ours;
@@ -193,17 +194,17 @@ function isFilled(value: Json = null): boolean {
 
 function hasArgumentInValue({ type, start, f, process, value }: Fields): boolean {
   const isRequest = (type === 'invoke' || start !== undefined) && process !== 'nemesis';
-  return isRequest && !ANSWERS.some((name) => name === f) && isFilled(value);
+  return isRequest && !NULLARY_FUNCTIONS.some((name) => name === f) && isFilled(value);
 }
 
 function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
   if (type !== 'ok') return false;
   if (isSteps(value)) return value.some((step) => isReadStep(step) && isFilled(step[2]));
-  return ANSWERS.some((name) => name === f) && isFilled(value) && !isKeyAlone(value);
+  return NULLARY_FUNCTIONS.some((name) => name === f) && isFilled(value) && !isKeyAlone(value);
 }
 
 /** The output that all successful entries share, provided that it is not the value of a write. */
-function statusOf(entries: readonly Fields[]): Json | undefined {
+function findSharedStatus(entries: readonly Fields[]): Json | undefined {
   const completions = entries.filter(({ type = 'ok' }) => type === 'ok');
   const status = completions[0]?.['output'];
   const isOfWrite = ({ f, value }: Fields): boolean =>
@@ -214,11 +215,11 @@ function statusOf(entries: readonly Fields[]): Json | undefined {
 }
 
 function isKeyAlone(value: Json | undefined): boolean {
-  return tupleOf(value ?? null)?.value === null;
+  return parseTuple(value ?? null)?.value === null;
 }
 
 /** Looks up a name in a mapping, first exactly and then normalized. */
-function mappedOf(
+function lookUpMapping(
   names: Readonly<Record<string, string>> | undefined,
   theirs: string,
 ): string | undefined {
@@ -226,26 +227,26 @@ function mappedOf(
   if (Object.hasOwn(names, theirs)) return names[theirs];
   // Signs and decimal points distinguish numeric codes.
   const plainOf = (name: string): string | number =>
-    /^-?\d+(?:\.\d*)?$/.test(name) ? Number(name) : plainName(name);
+    /^-?\d+(?:\.\d*)?$/.test(name) ? Number(name) : normalizeName(name);
   const plain = plainOf(theirs);
   return Object.entries(names).find(([name]) => plainOf(name) === plain)?.[1];
 }
 
 /** Looks up a field by name or dotted path, falling back to normalized names. */
-function at(entry: Fields, path: string): Json | undefined {
+function getByPath(entry: Fields, path: string): Json | undefined {
   if (Object.hasOwn(entry, path)) return entry[path];
   let value: Json | undefined = entry;
   for (const name of path.split('.')) {
     if (value === null || typeof value !== 'object' || isArray(value)) return undefined;
-    value = member(value, name);
+    value = getField(value, name);
     if (value === undefined) return undefined;
   }
   return value;
 }
 
-function member(fields: Fields, name: string): Json | undefined {
+function getField(fields: Fields, name: string): Json | undefined {
   if (Object.hasOwn(fields, name)) return fields[name];
-  const plain = plainName(name);
-  const theirs = Object.keys(fields).find((each) => plainName(each) === plain);
+  const plain = normalizeName(name);
+  const theirs = Object.keys(fields).find((each) => normalizeName(each) === plain);
   return theirs === undefined ? undefined : fields[theirs];
 }

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { simulateEvents } from '../testing/simulate.ts';
 import { toldNil, type FormatName } from './formats.ts';
 import { parseJson } from './json/json-value.ts';
@@ -15,7 +15,7 @@ const value = fc
   .jsonValue({ maxDepth: 2, stringUnit: 'binary' })
   .map((each): Json => parseJson(JSON.stringify(each)));
 /** Optional metadata fields. */
-const more = fc.record(
+const metadata = fc.record(
   { node: text, servedBy: text, term: fc.nat(), appliedIndex: fc.nat(), intended: fc.nat() },
   { requiredKeys: [] },
 );
@@ -33,7 +33,7 @@ const history: fc.Arbitrary<readonly HistoryEvent[]> = fc
         type: fc.constantFrom('ok' as const, 'fail' as const, 'info' as const),
         applied: fc.option(fc.boolean(), { nil: undefined }),
         error: text,
-        more,
+        more: metadata,
       }),
       { minLength: 1, maxLength: 5 },
     ),
@@ -64,7 +64,7 @@ const history: fc.Arbitrary<readonly HistoryEvent[]> = fc
     }),
   );
 
-function written(format: WritableFormat, events: readonly HistoryEvent[]): string {
+function serialize(format: WritableFormat, events: readonly HistoryEvent[]): string {
   const writer = WRITERS.get(format)?.();
   return (writer?.head ?? '') + events.map((event) => writer?.write(event)).join('');
 }
@@ -81,19 +81,19 @@ test.each<WritableFormat>(['edn', 'csv', 'jsonl'])(
   (format) => {
     fc.assert(
       fc.property(history, (events) => {
-        expect(readBack(format, written(format, events))).toBe(written('jsonl', events));
+        expect(readBack(format, serialize(format, events))).toBe(serialize('jsonl', events));
       }),
-      { numRuns: runs(2000) },
+      { numRuns: scaleRuns(2000) },
     );
   },
 );
 
 test('the history.txt writer preserves operations and reports the information it drops', () => {
   const events = simulateEvents({ seed: 5, model: 'cas-register', operations: 60, processes: 4 });
-  const txt = written('txt', events);
+  const txt = serialize('txt', events);
   const read = readAs('txt', txt, { nil: 'absent' }).events;
-  const kept = (each: HistoryEvent): Json => [each.process, each.type, each.f, each.value];
-  expect(read.map(kept)).toEqual(events.map(kept));
+  const essentials = (each: HistoryEvent): Json => [each.process, each.type, each.f, each.value];
+  expect(read.map(essentials)).toEqual(events.map(essentials));
   const writer = WRITERS.get('txt')?.();
   const keyed = { index: 0, time: 0, process: 0, f: 'read', key: 'k', value: null } as const;
   writer?.write({ ...keyed, type: 'invoke' });

@@ -1,6 +1,6 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { writeEdn, writeEdnLine, keywordOf } from './edn/edn-writer.ts';
-import { nameOfCell, valueOfCell } from './csv/cells.ts';
+import { writeEdn, writeEdnLine, writeKeyword } from './edn/edn-writer.ts';
+import { parseCellName, parseCellValue } from './csv/cells.ts';
 import { NIL_IS_ABSENT } from './formats.ts';
 import { READS, WRITES } from './functions.ts';
 import { writeJsonlLine } from './json/jsonl.ts';
@@ -52,18 +52,20 @@ function csvRow(event: HistoryEvent): string {
     if (column === 'value') return csvValue(event.value);
     const its = event[column];
     if (its === undefined) return '';
-    return typeof its === 'string' ? csvText(asRead(its, nameOfCell)) : String(its);
+    return typeof its === 'string' ? csvText(escapeAmbiguous(its, parseCellName)) : String(its);
   });
   return `${fields.join(',')}\n`;
 }
 
 function csvValue(value: Json): string {
   if (value === null) return '';
-  return csvText(typeof value === 'string' ? asRead(value, valueOfCell) : JSON.stringify(value));
+  return csvText(
+    typeof value === 'string' ? escapeAmbiguous(value, parseCellValue) : JSON.stringify(value),
+  );
 }
 
 /** Encodes a string as JSON if it would otherwise be read as another value or as a formula. */
-function asRead(text: string, read: (cell: string) => Json | undefined): string {
+function escapeAmbiguous(text: string, read: (cell: string) => Json | undefined): string {
   return read(text) === text && !/^[=+\-@\t\r]/.test(text) ? text : JSON.stringify(text);
 }
 
@@ -117,7 +119,7 @@ class TxtWriter implements HistoryWriter {
     const fields = [
       typeof process === 'string' ? `:${process}` : String(process),
       `:${applied === false ? 'fail' : type}`,
-      keywordOf(f),
+      writeKeyword(f),
       writeEdn(pair),
       ...(error === undefined ? [] : [writeEdn(error)]),
     ];

@@ -165,12 +165,13 @@ export class Arena {
   #append(hash: number, kind: number, length: number, wordsNeeded: number): number {
     assert(length < SIZE_MAX, 'a value must have fewer than 2^28 elements');
     const own = this.#count++;
-    if (own === this.#starts.length) this.#starts = grown(this.#starts, 2 * own, this.#isShared);
+    if (own === this.#starts.length)
+      this.#starts = growArray(this.#starts, 2 * own, this.#isShared);
     const start = this.#used;
     this.#used += HEAD + wordsNeeded;
     if (this.#used > this.#words.length) {
       const capacity = Math.max(this.#used, 2 * this.#words.length);
-      this.#words = grown(this.#words, capacity, this.#isShared);
+      this.#words = growArray(this.#words, capacity, this.#isShared);
     }
     this.#starts[own] = start;
     this.#words[start] = own;
@@ -203,7 +204,7 @@ function words(length: number, isShared: boolean): Int32Array {
   return isShared ? new Int32Array(new SharedArrayBuffer(4 * length)) : new Int32Array(length);
 }
 
-function grown(old: Int32Array, length: number, isShared: boolean): Int32Array {
+function growArray(old: Int32Array, length: number, isShared: boolean): Int32Array {
   const array = words(length, isShared);
   array.set(old);
   return array;
@@ -214,7 +215,7 @@ function hashOfWords(kind: number, source: Int32Array, begin: number, end: numbe
   for (let i = begin; i < end; i++) {
     hash = Math.imul(((hash << 5) | (hash >>> 27)) ^ (source[i] as number), 0x9e3779b1);
   }
-  return mixed(hash);
+  return finalizeHash(hash);
 }
 
 function hashOfBytes(kind: number, source: Uint8Array, begin: number, end: number): number {
@@ -222,7 +223,7 @@ function hashOfBytes(kind: number, source: Uint8Array, begin: number, end: numbe
   for (let at = begin; at < end; at += 4) {
     hash = Math.imul(((hash << 5) | (hash >>> 27)) ^ wordAt(source, at, end), 0x9e3779b1);
   }
-  return mixed(hash);
+  return finalizeHash(hash);
 }
 
 /** Reads four bytes as a little-endian word, padded with zeros at the end. */
@@ -244,7 +245,7 @@ function lastWord(source: Uint8Array, at: number, end: number): number {
 }
 
 /** MurmurHash3's finalizer, which mixes all bits into the low bits that select the slot. */
-function mixed(hash: number): number {
+function finalizeHash(hash: number): number {
   let bits = hash ^ (hash >>> 16);
   bits = Math.imul(bits, 0x85ebca6b);
   bits ^= bits >>> 13;

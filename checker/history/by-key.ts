@@ -1,5 +1,5 @@
 import type { Operation } from './history.ts';
-import { ABSENT, allocateBuffer, Cursor, Names, type Columns } from './table.ts';
+import { ABSENT, allocateBuffer, Cursor, NameTable, type Columns } from './table.ts';
 
 /** A history whose rows are grouped by key. */
 export interface GroupedColumns {
@@ -11,9 +11,9 @@ export interface GroupedColumns {
 
 /** Returns the ascending row numbers of each key, with keys in order of first invocation. */
 export function rowsByKey(columns: Columns): readonly Int32Array[] {
-  const { starts, places } = partition(columns);
+  const { starts, targets } = partition(columns);
   const all = new Int32Array(columns.size);
-  for (let row = 0; row < columns.size; row++) all[places[row] as number] = row;
+  for (let row = 0; row < columns.size; row++) all[targets[row] as number] = row;
   return Array.from({ length: starts.length - 1 }, (_, part) =>
     all.subarray(starts[part], starts[part + 1]),
   );
@@ -25,32 +25,32 @@ export function rowsByKey(columns: Columns): readonly Int32Array[] {
  * if the original is.
  */
 export function groupByKey(columns: Columns): GroupedColumns {
-  const { starts, places } = partition(columns);
-  return { columns: starts.length <= 2 ? columns : rearranged(columns, places), starts };
+  const { starts, targets } = partition(columns);
+  return { columns: starts.length <= 2 ? columns : permuteRows(columns, targets), starts };
 }
 
 /** Copies each row to its position in the permutation `targets`. Shared memory stays shared. */
-export function rearranged(columns: Columns, places: Int32Array): Columns {
+export function permuteRows(columns: Columns, targets: Int32Array): Columns {
   return {
     ...columns,
-    f: placedShorts(columns.f, places),
-    input: placedIntegers(columns.input, places),
-    output: placedIntegers(columns.output, places),
-    applied: placedBytes(columns.applied, places),
-    invoke: placedIntegers(columns.invoke, places),
-    return: placedIntegers(columns.return, places),
-    process: placedDoubles(columns.process, places),
-    invokeTime: placedDoubles(columns.invokeTime, places),
-    returnTime: placedDoubles(columns.returnTime, places),
-    key: placedIntegers(columns.key, places),
-    node: placedIntegers(columns.node, places),
-    servedBy: placedIntegers(columns.servedBy, places),
+    f: permuteShorts(columns.f, targets),
+    input: permuteIntegers(columns.input, targets),
+    output: permuteIntegers(columns.output, targets),
+    applied: permuteBytes(columns.applied, targets),
+    invoke: permuteIntegers(columns.invoke, targets),
+    return: permuteIntegers(columns.return, targets),
+    process: permuteDoubles(columns.process, targets),
+    invokeTime: permuteDoubles(columns.invokeTime, targets),
+    returnTime: permuteDoubles(columns.returnTime, targets),
+    key: permuteIntegers(columns.key, targets),
+    node: permuteIntegers(columns.node, targets),
+    servedBy: permuteIntegers(columns.servedBy, targets),
   };
 }
 
 /** Replaces the keys of a history, for models that define their own partitioning. */
 export function withKeys(columns: Columns, keyOf: (operation: Operation) => string): Columns {
-  const keys = new Names();
+  const keys = new NameTable();
   const cursor = new Cursor(columns);
   const key = Int32Array.from({ length: columns.size }, (_, row) =>
     keys.number(keyOf(cursor.at(row))),
@@ -95,7 +95,7 @@ export function sliceColumns(columns: Columns, begin: number, end: number): Colu
 /** Computes the start of each partition and the position of each row after grouping. */
 function partition({ key, keys, size }: Columns): {
   readonly starts: Int32Array;
-  readonly places: Int32Array;
+  readonly targets: Int32Array;
 } {
   const partOf = new Int32Array(keys.length + 1).fill(-1);
   const counts = new Int32Array(keys.length + 1);
@@ -111,44 +111,44 @@ function partition({ key, keys, size }: Columns): {
     starts[part + 1] = (starts[part] as number) + (counts[part] as number);
   }
   const next = starts.slice();
-  const places = new Int32Array(size);
+  const targets = new Int32Array(size);
   for (let row = 0; row < size; row++) {
     const part = partOf[(key[row] as number) - ABSENT] as number;
-    const place = next[part] as number;
-    next[part] = place + 1;
-    places[row] = place;
+    const target = next[part] as number;
+    next[part] = target + 1;
+    targets[row] = target;
   }
-  return { starts, places };
+  return { starts, targets };
 }
 
 // There is one function per array type, so that each loop stays monomorphic.
 
-function placedIntegers(from: Int32Array, places: Int32Array): Int32Array {
-  const placed = new Int32Array(memoryLike(from));
-  for (let row = 0; row < from.length; row++) placed[places[row] as number] = from[row] as number;
+function permuteIntegers(from: Int32Array, targets: Int32Array): Int32Array {
+  const placed = new Int32Array(allocateLike(from));
+  for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
-function placedDoubles(from: Float64Array, places: Int32Array): Float64Array {
-  const placed = new Float64Array(memoryLike(from));
-  for (let row = 0; row < from.length; row++) placed[places[row] as number] = from[row] as number;
+function permuteDoubles(from: Float64Array, targets: Int32Array): Float64Array {
+  const placed = new Float64Array(allocateLike(from));
+  for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
-function placedShorts(from: Uint16Array, places: Int32Array): Uint16Array {
-  const placed = new Uint16Array(memoryLike(from));
-  for (let row = 0; row < from.length; row++) placed[places[row] as number] = from[row] as number;
+function permuteShorts(from: Uint16Array, targets: Int32Array): Uint16Array {
+  const placed = new Uint16Array(allocateLike(from));
+  for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
-function placedBytes(from: Uint8Array, places: Int32Array): Uint8Array {
-  const placed = new Uint8Array(memoryLike(from));
-  for (let row = 0; row < from.length; row++) placed[places[row] as number] = from[row] as number;
+function permuteBytes(from: Uint8Array, targets: Int32Array): Uint8Array {
+  const placed = new Uint8Array(allocateLike(from));
+  for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
 /** Allocates a zeroed buffer of the same size and kind (shared or not). */
-export function memoryLike({ buffer, byteLength }: ArrayBufferView): ArrayBufferLike {
+export function allocateLike({ buffer, byteLength }: ArrayBufferView): ArrayBufferLike {
   return allocateBuffer(byteLength, !(buffer instanceof ArrayBuffer));
 }
 

@@ -6,9 +6,9 @@ import {
 } from './history-error.ts';
 import { assertNever, defined } from '../assert.ts';
 import type { HistoryEvent, Json } from './history.ts';
-import { withRefusedApart } from './failed.ts';
+import { separateFailed } from './failed.ts';
 import { requestedSteps } from '../steps.ts';
-import { ABSENT, allocateBuffer, Names, NEVER, type Columns } from './table.ts';
+import { ABSENT, allocateBuffer, NameTable, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** A history stored in columns. */
@@ -24,13 +24,13 @@ export interface ColumnHistory {
 }
 
 /** The result of adding an event: ACCEPTED, or the reason for rejecting it. */
-export type Step = number;
-export const FOLLOWS: Step = 0;
-const BUSY: Step = 1;
-const RETIRED: Step = 2;
-const NOTHING_PENDING: Step = 3;
-const OTHER_FUNCTION: Step = 4;
-const OTHER_KEY: Step = 5;
+export type PairingResult = number;
+export const ACCEPTED: PairingResult = 0;
+const BUSY: PairingResult = 1;
+const RETIRED: PairingResult = 2;
+const NOTHING_PENDING: PairingResult = 3;
+const OTHER_FUNCTION: PairingResult = 4;
+const OTHER_KEY: PairingResult = 5;
 
 /** A process's state is one of these, or the row of its pending operation plus 1. */
 const IS_IDLE = 0;
@@ -48,7 +48,7 @@ const EXPECTED_MAX = 1 << 22;
 const FUNCTIONS_MAX = 0x1_0000;
 
 /** Format-specific rules for how a completion changes its operation; see `Completions`. */
-export interface Settling {
+export interface CompletionRules {
   concerns(f: string): boolean;
   settle(
     f: string,
@@ -63,16 +63,16 @@ export interface Settling {
  */
 export class ColumnPairing {
   readonly #isShared: boolean;
-  readonly #settling: Settling | undefined;
+  readonly #settling: CompletionRules | undefined;
   /** Caches `concerns` by function number. */
   readonly #isSettled: boolean[] = [];
   readonly values: Values;
-  readonly #functions = new Names();
-  readonly #keys = new Names();
-  readonly #nodes = new Names();
-  readonly #functionOf = new TextNumbers(this.#functions);
-  readonly #keyOf = new TextNumbers(this.#keys);
-  readonly #nodeOf = new TextNumbers(this.#nodes);
+  readonly #functions = new NameTable();
+  readonly #keys = new NameTable();
+  readonly #nodes = new NameTable();
+  readonly #functionOf = new NameNumberCache(this.#functions);
+  readonly #keyOf = new NameNumberCache(this.#keys);
+  readonly #nodeOf = new NameNumberCache(this.#nodes);
   readonly #nemesis: HistoryEvent[] = [];
   /** The position of each `info`, by the position of its invocation. The columns do not have it. */
   readonly infoPositions: Map<number, number> = new Map();
@@ -101,7 +101,7 @@ export class ColumnPairing {
    * @param expected - the approximate number of operations, used to preallocate
    * @param settling - needed if completions can change an operation's input
    */
-  constructor(isShared: boolean, expected: number = 0, settling?: Settling) {
+  constructor(isShared: boolean, expected: number = 0, settling?: CompletionRules) {
     this.#isShared = isShared;
     this.#settling = settling;
     this.#capacity = Math.ceil(Math.max(1024, Math.min(expected, EXPECTED_MAX)));
@@ -110,13 +110,13 @@ export class ColumnPairing {
     const capacity = this.#capacity;
     this.#f = new Uint16Array(this.#memory(2 * capacity));
     this.#applied = new Uint8Array(this.#memory(capacity));
-    this.#input = this.#grown(empty);
-    this.#output = this.#grown(empty);
-    this.#invoke = this.#grown(empty);
-    this.#return = this.#grown(empty);
-    this.#key = this.#grown(empty);
-    this.#node = this.#grown(empty);
-    this.#servedBy = this.#grown(empty);
+    this.#input = this.#growIntegers(empty);
+    this.#output = this.#growIntegers(empty);
+    this.#invoke = this.#growIntegers(empty);
+    this.#return = this.#growIntegers(empty);
+    this.#key = this.#growIntegers(empty);
+    this.#node = this.#growIntegers(empty);
+    this.#servedBy = this.#growIntegers(empty);
     this.#processes = new Float64Array(this.#memory(8 * capacity));
     this.#invokeTime = new Float64Array(this.#memory(8 * capacity));
     this.#returnTime = new Float64Array(this.#memory(8 * capacity));
@@ -148,7 +148,14 @@ export class ColumnPairing {
    * @param f - from `functionNumber`; `key` and `node` are numbered likewise, or ABSENT
    * @param input - a value id
    */
-  invoke(process: number, f: number, key: number, input: number, node: number, time: number): Step {
+  invoke(
+    process: number,
+    f: number,
+    key: number,
+    input: number,
+    node: number,
+    time: number,
+  ): PairingResult {
     const state = this.#state(process);
     if (state !== IS_IDLE) return state === IS_RETIRED ? RETIRED : BUSY;
     const row = this.#size++;
@@ -166,7 +173,7 @@ export class ColumnPairing {
     this.#node[row] = node;
     this.#servedBy[row] = ABSENT;
     this.#setState(process, row + 1);
-    return FOLLOWS;
+    return ACCEPTED;
   }
 
   /** Adds an `ok`. An ABSENT key matches the key of the invocation. */
@@ -178,9 +185,9 @@ export class ColumnPairing {
     applied: number,
     servedBy: number,
     time: number,
-  ): Step {
+  ): PairingResult {
     const step = this.#completes(process, f, key);
-    if (step !== FOLLOWS) return step;
+    if (step !== ACCEPTED) return step;
     const row = this.#state(process) - 1;
     this.#output[row] = output;
     this.#applied[row] = applied;
@@ -190,30 +197,30 @@ export class ColumnPairing {
     this.#returnTime[row] = time;
     this.#servedBy[row] = servedBy;
     this.#setState(process, IS_IDLE);
-    return FOLLOWS;
+    return ACCEPTED;
   }
 
   /** Adds a `fail`. `value` is a value id. */
-  fail(process: number, f: number, key: number, value: number): Step {
+  fail(process: number, f: number, key: number, value: number): PairingResult {
     const step = this.#completes(process, f, key);
-    if (step !== FOLLOWS) return step;
+    if (step !== ACCEPTED) return step;
     this.#adoptSteps(this.#state(process) - 1, value, false);
     this.#position++;
     this.#failed++;
     this.#return[this.#state(process) - 1] = FAILED;
     this.#setState(process, IS_IDLE);
-    return FOLLOWS;
+    return ACCEPTED;
   }
 
   /** Adds an `info`, which leaves the operation open and retires the process. */
-  info(process: number, f: number, key: number, value: number): Step {
+  info(process: number, f: number, key: number, value: number): PairingResult {
     const step = this.#completes(process, f, key);
-    if (step !== FOLLOWS) return step;
+    if (step !== ACCEPTED) return step;
     const row = this.#state(process) - 1;
     this.#adoptSteps(row, value, false);
     this.infoPositions.set(this.#invoke[row] as number, this.#position++);
     this.#setState(process, IS_RETIRED);
-    return FOLLOWS;
+    return ACCEPTED;
   }
 
   /** Adds an event of any type. After an error, nothing more may be added. */
@@ -227,7 +234,7 @@ export class ColumnPairing {
       return undefined;
     }
     const step = this.#addOperation(event, event.process);
-    return step === FOLLOWS ? undefined : this.#error(step, event, event.process, lineOf);
+    return step === ACCEPTED ? undefined : this.#error(step, event, event.process, lineOf);
   }
 
   /** Ends the history. Pending operations become `info`, because they may have taken effect. */
@@ -253,14 +260,14 @@ export class ColumnPairing {
       values: this.values,
     };
     return {
-      columns: this.#failed === 0 ? columns : withRefusedApart(columns, FAILED),
+      columns: this.#failed === 0 ? columns : separateFailed(columns, FAILED),
       failed: this.#failed,
       nemesis: this.#nemesis,
       events: this.#position,
     };
   }
 
-  #addOperation(event: HistoryEvent, process: number): Step {
+  #addOperation(event: HistoryEvent, process: number): PairingResult {
     const { type, time, applied } = event;
     const f = this.functionNumber(this.values.id(event.f));
     const key = event.key === undefined ? ABSENT : this.keyNumber(this.values.id(event.key));
@@ -306,7 +313,7 @@ export class ColumnPairing {
     );
   }
 
-  #settle(row: number, settling: Settling): void {
+  #settle(row: number, settling: CompletionRules): void {
     const number = this.#f[row] as number;
     const f = this.#functions.texts[number] as string;
     if (!(this.#isSettled[number] ??= settling.concerns(f))) return;
@@ -319,14 +326,19 @@ export class ColumnPairing {
   }
 
   /** Whether the process has an operation pending that such a completion can end. */
-  #completes(process: number, f: number, key: number): Step {
+  #completes(process: number, f: number, key: number): PairingResult {
     const state = this.#state(process);
     if (state <= IS_IDLE) return NOTHING_PENDING;
     if (this.#f[state - 1] !== f) return OTHER_FUNCTION;
-    return key === ABSENT || this.#key[state - 1] === key ? FOLLOWS : OTHER_KEY;
+    return key === ABSENT || this.#key[state - 1] === key ? ACCEPTED : OTHER_KEY;
   }
 
-  #error(step: Step, event: HistoryEvent, process: number, lineOf: LineOfEvent): HistoryError {
+  #error(
+    step: PairingResult,
+    event: HistoryEvent,
+    process: number,
+    lineOf: LineOfEvent,
+  ): HistoryError {
     const position = this.#position;
     if (step === RETIRED) return historyError('process-retired', position, event);
     if (step === NOTHING_PENDING) return historyError('completion-without-invoke', position, event);
@@ -363,13 +375,13 @@ export class ColumnPairing {
     return allocateBuffer(bytes, this.#isShared);
   }
 
-  #grown(column: Int32Array): Int32Array {
+  #growIntegers(column: Int32Array): Int32Array {
     const grown = new Int32Array(this.#memory(4 * this.#capacity));
     grown.set(column);
     return grown;
   }
 
-  #grownDoubles(column: Float64Array): Float64Array {
+  #growDoubles(column: Float64Array): Float64Array {
     const grown = new Float64Array(this.#memory(8 * this.#capacity));
     grown.set(column);
     return grown;
@@ -383,26 +395,26 @@ export class ColumnPairing {
     const applied = new Uint8Array(this.#memory(this.#capacity));
     applied.set(this.#applied);
     this.#applied = applied;
-    this.#input = this.#grown(this.#input);
-    this.#output = this.#grown(this.#output);
-    this.#invoke = this.#grown(this.#invoke);
-    this.#return = this.#grown(this.#return);
-    this.#processes = this.#grownDoubles(this.#processes);
-    this.#invokeTime = this.#grownDoubles(this.#invokeTime);
-    this.#returnTime = this.#grownDoubles(this.#returnTime);
-    this.#key = this.#grown(this.#key);
-    this.#node = this.#grown(this.#node);
-    this.#servedBy = this.#grown(this.#servedBy);
+    this.#input = this.#growIntegers(this.#input);
+    this.#output = this.#growIntegers(this.#output);
+    this.#invoke = this.#growIntegers(this.#invoke);
+    this.#return = this.#growIntegers(this.#return);
+    this.#processes = this.#growDoubles(this.#processes);
+    this.#invokeTime = this.#growDoubles(this.#invokeTime);
+    this.#returnTime = this.#growDoubles(this.#returnTime);
+    this.#key = this.#growIntegers(this.#key);
+    this.#node = this.#growIntegers(this.#node);
+    this.#servedBy = this.#growIntegers(this.#servedBy);
   }
 }
 
 /** Caches the numbers of names by their string ids. */
-export class TextNumbers {
-  readonly #names: Names;
+export class NameNumberCache {
+  readonly #names: NameTable;
   /** Indexed by -2 - id. Holds the number plus 1, or 0 if it is not cached. */
   #known = new Int32Array(64);
 
-  constructor(names: Names) {
+  constructor(names: NameTable) {
     this.#names = names;
   }
 

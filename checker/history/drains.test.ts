@@ -7,15 +7,15 @@ import { queue, unorderedQueue } from '../models/queue.ts';
 import type { Model } from '../models/model.ts';
 import { columnsOf, Table } from './table.ts';
 import { mulberry32 } from '../testing/generate.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
 
-type Told = readonly [process: number, type: HistoryEvent['type'], f: string, value?: Json];
+type EventRow = readonly [process: number, type: HistoryEvent['type'], f: string, value?: Json];
 
-function operationsOf(told: readonly Told[]): readonly Operation[] {
+function operationsOf(rows: readonly EventRow[]): readonly Operation[] {
   const paired = pair(
-    told.map(([process, type, f, value = null], index) => {
+    rows.map(([process, type, f, value = null], index) => {
       return { index, time: index * 1e6, process, type, f, value };
     }),
   );
@@ -23,35 +23,35 @@ function operationsOf(told: readonly Told[]): readonly Operation[] {
   return paired.history.operations;
 }
 
-function apart(told: readonly Told[]): Undrained {
-  const found = withoutDrains(columnsOf(operationsOf(told)), told.length);
+function expand(rows: readonly EventRow[]): Undrained {
+  const found = withoutDrains(columnsOf(operationsOf(rows)), rows.length);
   if (found?.type !== 'undrained') throw new Error('expected the history to have drains');
   return found;
 }
 
-const verdictOf = (told: readonly Told[], model: Model) =>
-  checkKey(new Table(apart(told).columns), model, BUDGET);
+const verdictOf = (rows: readonly EventRow[], model: Model) =>
+  checkKey(new Table(expand(rows).columns), model, BUDGET);
 
-const put = (value: Json, process = 0): readonly Told[] => [
+const put = (value: Json, process = 0): readonly EventRow[] => [
   [process, 'invoke', 'enqueue', value],
   [process, 'ok', 'enqueue', value],
 ];
-const drained = (value: Json, process = 0): readonly Told[] => [
+const drained = (value: Json, process = 0): readonly EventRow[] => [
   [process, 'invoke', 'drain'],
   [process, 'ok', 'drain', value],
 ];
 
 test('a drain becomes sequential dequeues, the last of which finds the queue empty', () => {
-  const { columns, startOf, crowded } = apart([
+  const { columns, startOf, crowded } = expand([
     ...put(1),
     ...put(2),
     ...drained([2, 1]),
     ...put(3),
   ]);
-  const told = new Table(columns).operations().map(({ f, input, output, invoke, return: end }) => {
+  const rows = new Table(columns).operations().map(({ f, input, output, invoke, return: end }) => {
     return [f, input ?? output, invoke, end];
   });
-  expect(told).toEqual([
+  expect(rows).toEqual([
     ['enqueue', 1, 0, 1],
     ['enqueue', 2, 2, 3],
     ['dequeue', 2, 4, 5],
@@ -71,7 +71,7 @@ test('a drain in a different order is valid for an unordered queue but not for a
   expect(verdictOf([...put(1), ...put(2), ...drained([1, 2])], queue).valid).toBe(true);
 });
 
-test.each<readonly [string, readonly Told[], Json]>([
+test.each<readonly [string, readonly EventRow[], Json]>([
   ['leaves behind', [...put(1), ...put(2), ...drained([2])], null],
   ['removes twice', [...put(1), ...drained([1]), ...drained([1], 1)], 1],
   ['invents', [...put(1), ...drained([1, 5])], 5],
@@ -81,7 +81,7 @@ test.each<readonly [string, readonly Told[], Json]>([
 });
 
 test('a crashed drain can explain any missing element, but not an invented one', () => {
-  const history: readonly Told[] = [
+  const history: readonly EventRow[] = [
     ...put(1),
     [7, 'invoke', 'drain'],
     [7, 'info', 'drain'],
@@ -108,10 +108,10 @@ test('a drain that does not return an array is reported with its position', () =
 });
 
 /** Simulates clients that concurrently drain a correct queue, one element at a time. */
-function simulated(seed: number, isOrdered: boolean): readonly Told[] {
+function simulate(seed: number, isOrdered: boolean): readonly EventRow[] {
   const random = mulberry32(seed);
   const below = (bound: number): number => Math.floor(random() * bound);
-  const told: Told[] = [];
+  const rows: EventRow[] = [];
   const inside: Json[] = [];
   const clients = [0, 1, 2].map((process) => ({ process, drain: undefined as Json[] | undefined }));
   let next = 0;
@@ -121,36 +121,36 @@ function simulated(seed: number, isOrdered: boolean): readonly Told[] {
     if (drain === undefined) {
       if (random() < 0.7) {
         inside.push(++next);
-        told.push(...put(next, process));
+        rows.push(...put(next, process));
       } else {
         client.drain = [];
-        told.push([process, 'invoke', 'drain']);
+        rows.push([process, 'invoke', 'drain']);
       }
     } else if (random() < 0.1) {
       client.process += 3;
       client.drain = undefined;
-      told.push([process, 'info', 'drain']);
+      rows.push([process, 'info', 'drain']);
     } else if (inside.length > 0) {
       drain.push(...inside.splice(isOrdered ? 0 : below(inside.length), 1));
     } else {
       client.drain = undefined;
-      told.push([process, 'ok', 'drain', drain]);
+      rows.push([process, 'ok', 'drain', drain]);
     }
   }
-  return told;
+  return rows;
 }
 
 test('histories of a correct queue are valid with concurrent and crashed drains', () => {
   const met = { drains: 0, crowded: 0 };
   fc.assert(
     fc.property(fc.nat(), fc.boolean(), (seed, isOrdered) => {
-      const history = simulated(seed, isOrdered);
+      const history = simulate(seed, isOrdered);
       if (!history.some(([, , f]) => f === 'drain')) return;
       met.drains++;
-      met.crowded += apart(history).crowded;
+      met.crowded += expand(history).crowded;
       expect(verdictOf(history, isOrdered ? queue : unorderedQueue).valid).toBe(true);
     }),
-    { numRuns: runs(2_000) },
+    { numRuns: scaleRuns(2_000) },
   );
-  expect(Math.min(met.drains, met.crowded)).toBeGreaterThan(runs(500));
+  expect(Math.min(met.drains, met.crowded)).toBeGreaterThan(scaleRuns(500));
 });

@@ -2,8 +2,8 @@ import { ABSENT, NEVER, pickColumns, Table, type Columns } from './table.ts';
 import { NULL } from './values.ts';
 
 const DRAIN = 'drain';
-const TAKE = 'dequeue';
-const PUT = 'enqueue';
+const DEQUEUE = 'dequeue';
+const ENQUEUE = 'enqueue';
 
 /** A history in which every drain has been replaced by dequeues. */
 export interface Undrained {
@@ -42,11 +42,11 @@ export function withoutDrains(
 ): Undrained | MalformedDrain | undefined {
   const drain = columns.functions.indexOf(DRAIN);
   if (drain < 0) return undefined;
-  const malformed = malformedDrain(columns, drain);
+  const malformed = findMalformedDrain(columns, drain);
   if (malformed !== undefined) return malformed;
-  const isCrowded = crowdedDrains(columns, drain);
-  const dequeues = dequeuesOf(columns, drain);
-  const startOf = placesOf(columns, { events, isCrowded, dequeues });
+  const isOverlapping = findOverlappingDrains(columns, drain);
+  const dequeues = countDequeues(columns, drain);
+  const startOf = computePositions(columns, { events, isOverlapping, dequeues });
   const rows: number[] = [];
   for (let row = 0; row < columns.size; row++) {
     const times = columns.f[row] === drain ? (dequeues[row] as number) : 1;
@@ -54,13 +54,13 @@ export function withoutDrains(
   }
   return {
     type: 'undrained',
-    columns: apart(columns, { drain, rows, isCrowded, dequeues, startOf }),
+    columns: expandDrains(columns, { drain, rows, isOverlapping, dequeues, startOf }),
     startOf,
-    crowded: isCrowded.reduce((sum, one) => sum + one, 0),
+    crowded: isOverlapping.reduce((sum, one) => sum + one, 0),
   };
 }
 
-function malformedDrain(columns: Columns, drain: number): MalformedDrain | undefined {
+function findMalformedDrain(columns: Columns, drain: number): MalformedDrain | undefined {
   const { f, output, values, size, invoke } = columns;
   for (let row = 0; row < size; row++) {
     const answer = output[row] as number;
@@ -73,9 +73,9 @@ function malformedDrain(columns: Columns, drain: number): MalformedDrain | undef
 }
 
 /** Returns 1 for each completed drain that overlapped another event on its queue. */
-function crowdedDrains(columns: Columns, drain: number): Uint8Array {
+function findOverlappingDrains(columns: Columns, drain: number): Uint8Array {
   const { f, key, keys, size } = columns;
-  const isCrowded = new Uint8Array(size);
+  const isOverlapping = new Uint8Array(size);
   /** The number of events per queue so far, and that number at each drain's invocation. */
   const counts = new Int32Array(keys.length + 1);
   const before = new Int32Array(size);
@@ -86,16 +86,16 @@ function crowdedDrains(columns: Columns, drain: number): Uint8Array {
     counts[queue] = count;
     if (f[row] !== drain) continue;
     if ((event & 1) === 0) before[row] = count;
-    else if (count !== (before[row] as number) + 1) isCrowded[row] = 1;
+    else if (count !== (before[row] as number) + 1) isOverlapping[row] = 1;
   }
-  return isCrowded;
+  return isOverlapping;
 }
 
 /** Counts the dequeues for each drain, including a final empty one if the drain completed. */
-function dequeuesOf(columns: Columns, drain: number): Int32Array {
+function countDequeues(columns: Columns, drain: number): Int32Array {
   const { f, key, keys, size, functions } = columns;
   const dequeues = new Int32Array(size);
-  const put = functions.indexOf(PUT);
+  const put = functions.indexOf(ENQUEUE);
   /** The number of enqueues per queue, reset to 0 by the first crashed drain. */
   const puts = new Int32Array(keys.length + 1);
   for (let row = 0; row < size; row++) {
@@ -109,56 +109,59 @@ function dequeuesOf(columns: Columns, drain: number): Int32Array {
       dequeues[row] = puts[queue] as number;
       puts[queue] = 0;
     } else {
-      dequeues[row] = takenBy(columns, row).length + 1;
+      dequeues[row] = drainedElements(columns, row).length + 1;
     }
   }
   return dequeues;
 }
 
 /** Returns the ids of the elements that a drain returned. */
-function takenBy({ output, values }: Columns, row: number): Int32Array {
+function drainedElements({ output, values }: Columns, row: number): Int32Array {
   const elements = values.elements(output[row] as number);
   return elements?.filter((id) => id !== NULL) ?? new Int32Array(0);
 }
 
-interface Series {
-  readonly isCrowded: Uint8Array;
+interface DrainExpansion {
+  readonly isOverlapping: Uint8Array;
   readonly dequeues: Int32Array;
 }
 
 /** Computes the new event positions, leaving space for the dequeues of each drain. */
-function placesOf(columns: Columns, parts: Series & { readonly events: number }): Int32Array {
-  const { isCrowded, dequeues, events } = parts;
-  const room = new Int32Array(events).fill(1);
+function computePositions(
+  columns: Columns,
+  parts: DrainExpansion & { readonly events: number },
+): Int32Array {
+  const { isOverlapping, dequeues, events } = parts;
+  const slots = new Int32Array(events).fill(1);
   for (let row = 0; row < columns.size; row++) {
     const count = dequeues[row] as number;
     if (count === 0) continue;
     const end = columns.return[row] as number;
-    const isAlone = end !== NEVER && isCrowded[row] === 0;
+    const isAlone = end !== NEVER && isOverlapping[row] === 0;
     // Sequential dequeues put all their events, except the last completion, at the invocation.
-    room[columns.invoke[row] as number] = isAlone ? 2 * count - 1 : count;
-    if (end !== NEVER && !isAlone) room[end] = count;
+    slots[columns.invoke[row] as number] = isAlone ? 2 * count - 1 : count;
+    if (end !== NEVER && !isAlone) slots[end] = count;
   }
   const startOf = new Int32Array(events + 1);
   for (let at = 0; at < events; at++) {
-    startOf[at + 1] = (startOf[at] as number) + (room[at] as number);
+    startOf[at + 1] = (startOf[at] as number) + (slots[at] as number);
   }
   return startOf;
 }
 
-function apart(
+function expandDrains(
   columns: Columns,
-  parts: Series & {
+  parts: DrainExpansion & {
     readonly drain: number;
     /** The original row of each resulting operation. */
     readonly rows: readonly number[];
     readonly startOf: Int32Array;
   },
 ): Columns {
-  const { drain, rows, isCrowded, dequeues, startOf } = parts;
+  const { drain, rows, isOverlapping, dequeues, startOf } = parts;
   const functions = columns.functions.filter((f) => f !== DRAIN);
-  if (!functions.includes(TAKE)) functions.push(TAKE);
-  const numbers = columns.functions.map((f) => functions.indexOf(f === DRAIN ? TAKE : f));
+  if (!functions.includes(DEQUEUE)) functions.push(DEQUEUE);
+  const numbers = columns.functions.map((f) => functions.indexOf(f === DRAIN ? DEQUEUE : f));
   const picked = pickColumns(columns, rows);
   let i = 0;
   let taken = new Int32Array(0);
@@ -173,12 +176,12 @@ function apart(
     if (columns.f[row] !== drain) continue;
     if (row !== rows[at - 1]) {
       i = 0;
-      taken = Int32Array.from(takenBy(columns, row));
+      taken = Int32Array.from(drainedElements(columns, row));
     }
     const isLast = i === (dequeues[row] as number) - 1;
     picked.input[at] = NULL;
     picked.output[at] = taken[i] ?? NULL;
-    if (ended === NEVER || isCrowded[row] === 1) {
+    if (ended === NEVER || isOverlapping[row] === 1) {
       picked.invoke[at] = began + i;
       if (ended !== NEVER) picked.return[at] = ended + i;
     } else {
@@ -191,13 +194,13 @@ function apart(
   return {
     ...picked,
     functions,
-    ...(refused === undefined ? {} : { refused: moved(refused, startOf) }),
+    ...(refused === undefined ? {} : { refused: remapInvocations(refused, startOf) }),
     ...(linesForTimes === undefined ? {} : { linesForTimes: spread(linesForTimes, startOf) }),
   };
 }
 
 /** Updates the invocation positions of operations without a completion. */
-function moved(columns: Columns, startOf: Int32Array): Columns {
+function remapInvocations(columns: Columns, startOf: Int32Array): Columns {
   return { ...columns, invoke: columns.invoke.map((at) => startOf[at] as number) };
 }
 

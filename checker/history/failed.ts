@@ -1,12 +1,12 @@
 import { lowerBound } from '../lower-bound.ts';
 import { sliceColumns, startsOfKeys } from './by-key.ts';
-import { ABSENT, Names, NEVER, type Columns } from './table.ts';
+import { ABSENT, NameTable, NEVER, type Columns } from './table.ts';
 
 /** The functions that are read-only in every model. */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
 /** Whether to keep a failed operation. A failed write that took effect may explain a violation. */
-export function isKeptWhenRefused(f: string): boolean {
+export function isRetainedOnFailure(f: string): boolean {
   return !READS.has(f);
 }
 
@@ -17,9 +17,9 @@ export function isKeptWhenRefused(f: string): boolean {
  * @param columns - consumed; failed operations have `mark` as their completion
  * @returns columns whose `functions` omit those that only failed; `refused.functions` has all
  */
-export function withRefusedApart(columns: Columns, mark: number): Columns {
+export function separateFailed(columns: Columns, mark: number): Columns {
   const { size, functions, f, key, return: returns } = columns;
-  const isKept = functions.map((name) => isKeptWhenRefused(name));
+  const isKept = functions.map((name) => isRetainedOnFailure(name));
   const others = new Int32Array(size);
   const failed = new Int32Array(size);
   let count = 0;
@@ -42,7 +42,7 @@ export function withRefusedApart(columns: Columns, mark: number): Columns {
   for (const column of [columns.node, columns.servedBy]) moveIntegers(column, move);
   for (const column of [columns.process, columns.invokeTime, columns.returnTime])
     moveDoubles(column, move);
-  const names = new Names();
+  const names = new NameTable();
   const numbers = new Int32Array(functions.length).fill(ABSENT);
   for (let row = 0; row < count; row++) {
     const old = f[row] as number;
@@ -57,18 +57,18 @@ export function withRefusedApart(columns: Columns, mark: number): Columns {
 }
 
 /** Caches the rows sorted by key for each key column. */
-const ordered = new WeakMap<Int32Array, Int32Array>();
+const sortedRowsCache = new WeakMap<Int32Array, Int32Array>();
 
 /** Returns the rows of the failed operations on the numbered key, ordered by invocation. */
-export function refusedOn(columns: Columns, key: number): Int32Array {
-  const rows = ordered.get(columns.key) ?? rowsInOrderOfKeys(columns);
-  ordered.set(columns.key, rows);
+export function failedRowsOfKey(columns: Columns, key: number): Int32Array {
+  const rows = sortedRowsCache.get(columns.key) ?? sortRowsByKey(columns);
+  sortedRowsCache.set(columns.key, rows);
   const startOf = (wanted: number): number =>
     lowerBound(rows, (row) => (columns.key[row] as number) < wanted);
   return rows.subarray(startOf(key), startOf(key + 1));
 }
 
-function rowsInOrderOfKeys(columns: Columns): Int32Array {
+function sortRowsByKey(columns: Columns): Int32Array {
   const { key, size } = columns;
   const next = startsOfKeys(columns);
   const rows = new Int32Array(size);
@@ -81,7 +81,7 @@ function rowsInOrderOfKeys(columns: Columns): Int32Array {
   return rows;
 }
 
-interface Move {
+interface RowSplit {
   /** The rows that move to the front, ascending. */
   readonly front: Int32Array;
   /** The rows that follow them, ascending. */
@@ -90,28 +90,28 @@ interface Move {
 
 // There is one function per array type, so that each loop stays monomorphic.
 
-function moveIntegers(column: Int32Array, { front, behind }: Move): void {
+function moveIntegers(column: Int32Array, { front, behind }: RowSplit): void {
   const moved = new Int32Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function moveDoubles(column: Float64Array, { front, behind }: Move): void {
+function moveDoubles(column: Float64Array, { front, behind }: RowSplit): void {
   const moved = new Float64Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function moveShorts(column: Uint16Array, { front, behind }: Move): void {
+function moveShorts(column: Uint16Array, { front, behind }: RowSplit): void {
   const moved = new Uint16Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function moveBytes(column: Uint8Array, { front, behind }: Move): void {
+function moveBytes(column: Uint8Array, { front, behind }: RowSplit): void {
   const moved = new Uint8Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { pair, type HistoryEvent, type Json } from '../index.ts';
 
-type Short = readonly [
+type EventRow = readonly [
   HistoryEvent['type'],
   number | 'nemesis',
   string,
@@ -9,8 +9,8 @@ type Short = readonly [
   Partial<HistoryEvent>?,
 ];
 
-function events(...shorts: readonly Short[]): readonly HistoryEvent[] {
-  return shorts.map(([type, process, f, value, more], index) => ({
+function events(...rows: readonly EventRow[]): readonly HistoryEvent[] {
+  return rows.map(([type, process, f, value, more], index) => ({
     index,
     time: index * 1000,
     type,
@@ -55,8 +55,8 @@ test('pairing no events gives a history without operations', () => {
 });
 
 describe('a malformed history is rejected with an error code and a line', () => {
-  const write: Short = ['invoke', 0, 'write', 1];
-  test.each<[string, number, readonly Short[]]>([
+  const write: EventRow = ['invoke', 0, 'write', 1];
+  test.each<[string, number, readonly EventRow[]]>([
     ['completion-without-invoke', 1, [['ok', 0, 'write', 1]]],
     ['completion-without-invoke', 3, [write, ['fail', 0, 'write', 1], ['info', 0, 'write', 1]]],
     ['process-busy', 2, [write, ['invoke', 0, 'read', null]]],
@@ -65,7 +65,7 @@ describe('a malformed history is rejected with an error code and a line', () => 
     ['wrong-key', 2, [write, ['ok', 0, 'write', 1, { key: 'k1' }]]],
     ['index-mismatch', 2, [write, ['ok', 0, 'write', 1, { index: 2 }]]],
     ['nemesis-type', 1, [['ok', 'nemesis', 'kill', null]]],
-  ])('%s at line %i', (code, line, shorts) => {
-    expect(pair(events(...shorts))).toMatchObject({ ok: false, error: { code, line } });
+  ])('%s at line %i', (code, line, rows) => {
+    expect(pair(events(...rows))).toMatchObject({ ok: false, error: { code, line } });
   });
 });

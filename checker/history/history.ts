@@ -6,7 +6,7 @@ import {
   type LineOfEvent,
   type PendingInvoke,
 } from './history-error.ts';
-import { isKeptWhenRefused } from './failed.ts';
+import { isRetainedOnFailure } from './failed.ts';
 import { ProcessSet } from './process-set.ts';
 import { requestedSteps } from '../steps.ts';
 
@@ -170,7 +170,7 @@ export class Matching<Handle> {
     const pending = this.#pending.get(process);
     if (event.type === 'invoke') {
       if (pending !== undefined)
-        return historyError('process-busy', position, event, located(pending.event, lineOf));
+        return historyError('process-busy', position, event, withLine(pending.event, lineOf));
       // An operation that ended with `info` may still be running. Reusing its process would imply
       // that it had finished.
       if (this.#retired.has(process)) return historyError('process-retired', position, event);
@@ -180,9 +180,9 @@ export class Matching<Handle> {
     if (pending === undefined) return historyError('completion-without-invoke', position, event);
     const { f, key } = pending.event;
     if (f !== event.f)
-      return historyError('wrong-function', position, event, located(pending.event, lineOf));
+      return historyError('wrong-function', position, event, withLine(pending.event, lineOf));
     if (event.key !== undefined && event.key !== key) {
-      return historyError('wrong-key', position, event, located(pending.event, lineOf));
+      return historyError('wrong-key', position, event, withLine(pending.event, lineOf));
     }
     const invoke =
       f === 'txn'
@@ -201,7 +201,7 @@ export class Matching<Handle> {
         this.#sink.ended(
           handle,
           undefined,
-          isKeptWhenRefused(event.f) ? operation(process, invoke, undefined) : undefined,
+          isRetainedOnFailure(event.f) ? operation(process, invoke, undefined) : undefined,
         );
         break;
       case 'info':
@@ -252,7 +252,7 @@ export class Pairing {
   }
 }
 
-function located(invoke: HistoryEvent, lineOf: LineOfEvent): PendingInvoke {
+function withLine(invoke: HistoryEvent, lineOf: LineOfEvent): PendingInvoke {
   return { ...invoke, line: lineOf(invoke.index) };
 }
 

@@ -1,5 +1,5 @@
 import { ANONYMOUS, processNameOf } from './process-names.ts';
-import { ABSENT, allocateColumns, Names, NEVER, type Columns } from './table.ts';
+import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** One of several logs to merge into a history. */
@@ -21,10 +21,10 @@ export function joinColumns(logs: readonly JoinedLog[]): Columns {
   const isShared = !(logs[0]?.columns.invoke.buffer instanceof ArrayBuffer);
   const names = {
     values: new Values(isShared),
-    functions: new Names(),
-    keys: new Names(),
-    nodes: new Names(),
-    processes: new Names(),
+    functions: new NameTable(),
+    keys: new NameTable(),
+    nodes: new NameTable(),
+    processes: new NameTable(),
     processNames: new Map<number, string>(),
     isShared,
   };
@@ -40,18 +40,21 @@ export function joinColumns(logs: readonly JoinedLog[]): Columns {
   return refused.length === 0 ? joined : { ...joined, refused: join(refused, names) };
 }
 
-interface Common {
+interface SharedDictionaries {
   readonly values: Values;
-  readonly functions: Names;
-  readonly keys: Names;
-  readonly nodes: Names;
-  readonly processes: Names;
+  readonly functions: NameTable;
+  readonly keys: NameTable;
+  readonly nodes: NameTable;
+  readonly processes: NameTable;
   readonly processNames: Map<number, string>;
   readonly isShared: boolean;
 }
 
 /** Concatenates logs. `from` overrides the position of a log's first event. */
-function join(logs: readonly (JoinedLog & { readonly from?: number })[], common: Common): Columns {
+function join(
+  logs: readonly (JoinedLog & { readonly from?: number })[],
+  common: SharedDictionaries,
+): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
   const joined: Columns = {
     ...allocateColumns(size, common.isShared),
@@ -64,8 +67,8 @@ function join(logs: readonly (JoinedLog & { readonly from?: number })[], common:
   let row = 0;
   let before = 0;
   for (const { columns, events, offsetNs, name, from = before } of logs) {
-    const idOf = idsIn(common.values, columns.values);
-    const nameOf = (names: Names, texts: readonly string[], number: number): number =>
+    const idOf = createIdTranslator(common.values, columns.values);
+    const nameOf = (names: NameTable, texts: readonly string[], number: number): number =>
       number === ABSENT ? ABSENT : names.number(texts[number] as string);
     const processOf = (process: number): number => {
       const client = processNameOf(columns, process) ?? `process ${process}`;
@@ -95,7 +98,7 @@ function join(logs: readonly (JoinedLog & { readonly from?: number })[], common:
 }
 
 /** Returns a function that translates value ids from one store to another. */
-function idsIn(values: Values, theirs: Values): (id: number) => number {
+function createIdTranslator(values: Values, theirs: Values): (id: number) => number {
   const known = new Map<number, number>();
   return (id) => {
     // Small integers and null have the same id in every store.

@@ -4,7 +4,7 @@ import { defined } from '../assert.ts';
 import type { HistoryEvent, Operation } from './history.ts';
 import { joinedLogs, orderByTime, type OrderedHistory } from './order-by-time.ts';
 import { columnsOf, Cursor, Table } from './table.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 
 interface Draft {
   readonly process: number;
@@ -62,7 +62,7 @@ const histories = fc.tuple(drafts, fc.infiniteStream(fc.nat(20))).map(([all, num
 });
 
 /** A naive reference implementation of the time order. */
-function naive(
+function naiveOrder(
   operations: readonly (Operation & Draft)[],
   nemesis: readonly HistoryEvent[],
   slackNs: number,
@@ -115,7 +115,7 @@ test('orderByTime sorts events by timestamp, invocations first on a tie, and pre
           lines: newLines,
           nemesis: faults = [],
         } = orderByTime(history, { slackNs });
-        const expected = naive(all, nemesis, slackNs);
+        const expected = naiveOrder(all, nemesis, slackNs);
 
         const failed = defined(columns.refused, 'the failed operations');
         const cursor = new Cursor(failed);
@@ -161,7 +161,7 @@ test('orderByTime sorts events by timestamp, invocations first on a tie, and pre
           expect(nemesis[Number(fault.value)]).toEqual({ ...fault, index: former(fault.index) });
       },
     ),
-    { numRuns: runs(800) },
+    { numRuns: scaleRuns(800) },
   );
 });
 
@@ -209,11 +209,11 @@ test('joinedLogs distinguishes concatenated logs from other backward timestamps'
           returnTime: isLate ? Infinity : time(operation.return),
         };
       });
-      const told = joinedLogs(columnsOf(its));
-      expect(told).toEqual(naiveJoined(its));
-      seen.add(told?.type);
+      const detected = joinedLogs(columnsOf(its));
+      expect(detected).toEqual(naiveJoined(its));
+      seen.add(detected?.type);
     }),
-    { numRuns: runs(2000) },
+    { numRuns: scaleRuns(2000) },
   );
   expect(seen).toEqual(new Set([undefined, 'joined', 'mixed']));
 });

@@ -1,4 +1,4 @@
-import { memoryLike, rearranged, startsOfKeys } from './by-key.ts';
+import { allocateLike, permuteRows, startsOfKeys } from './by-key.ts';
 import type { HistoryEvent } from './history.ts';
 import { ABSENT, NEVER, type Columns } from './table.ts';
 import { eventsByTime } from './time-order.ts';
@@ -30,16 +30,18 @@ export function orderByTime<History extends OrderedHistory>(
   const { columns, lines, nemesis = [] } = history;
   const { refused, linesForTimes } = columns;
   const all = refused === undefined ? [columns] : [columns, refused];
-  const { ordered, positions, nemesisPositions } = ordering(all, slackNs, nemesis);
+  const { ordered, positions, nemesisPositions } = computeOrder(all, slackNs, nemesis);
   const [its = columns, others] = ordered;
   return {
     ...history,
     columns: {
       ...its,
-      ...(linesForTimes === undefined ? {} : { linesForTimes: picked(linesForTimes, positions) }),
+      ...(linesForTimes === undefined
+        ? {}
+        : { linesForTimes: pickLines(linesForTimes, positions) }),
       ...(others === undefined ? {} : { refused: others }),
     },
-    lines: picked(lines, positions),
+    lines: pickLines(lines, positions),
     ...(history.nemesis === undefined
       ? {}
       : {
@@ -51,10 +53,10 @@ export function orderByTime<History extends OrderedHistory>(
 }
 
 /** A set of columns that is being reordered. Its rows are numbered from `firstRow`. */
-interface Moved {
+interface Reordering {
   readonly columns: Columns;
   readonly firstRow: number;
-  readonly places: Int32Array;
+  readonly targets: Int32Array;
   readonly invoke: Int32Array;
   readonly return: Int32Array;
   /** The next free row of each group. */
@@ -64,7 +66,7 @@ interface Moved {
 }
 
 /** Returns the reordered columns, each event's old position, and the new nemesis positions. */
-function ordering(
+function computeOrder(
   all: readonly Columns[],
   slackNs: number,
   nemesis: readonly HistoryEvent[],
@@ -74,16 +76,16 @@ function ordering(
   readonly nemesisPositions: Int32Array;
 } {
   let rows = 0;
-  const moved = all.map((columns, i): Moved => {
+  const moved = all.map((columns, i): Reordering => {
     const firstRow = rows;
     rows += columns.size;
     const isByKey = i > 0;
     return {
       columns,
       firstRow,
-      places: new Int32Array(columns.size),
-      invoke: new Int32Array(memoryLike(columns.invoke)),
-      return: new Int32Array(memoryLike(columns.return)).fill(NEVER),
+      targets: new Int32Array(columns.size),
+      invoke: new Int32Array(allocateLike(columns.invoke)),
+      return: new Int32Array(allocateLike(columns.return)).fill(NEVER),
       next: isByKey ? startsOfKeys(columns) : new Int32Array(1),
       groupOf: isByKey ? (row) => (columns.key[row] as number) - ABSENT : () => 0,
     };
@@ -113,25 +115,25 @@ function ordering(
   for (let i = 0; i < events.length; i++) {
     const event = events[i] as number;
     if (at < nemesisOrder.length) addNemesis(times[event] as number, (event & 1) === 1);
-    const its = ((event >>> 1 < secondRow ? first : second) ?? first) as Moved;
+    const its = ((event >>> 1 < secondRow ? first : second) ?? first) as Reordering;
     const row = (event >>> 1) - its.firstRow;
     if ((event & 1) === 0) {
       const group = its.groupOf(row);
-      const place = its.next[group] as number;
-      its.next[group] = place + 1;
-      its.places[row] = place;
-      its.invoke[place] = position;
+      const target = its.next[group] as number;
+      its.next[group] = target + 1;
+      its.targets[row] = target;
+      its.invoke[target] = position;
       positions[position++] = its.columns.invoke[row] as number;
     } else {
-      its.return[its.places[row] as number] = position;
+      its.return[its.targets[row] as number] = position;
       positions[position++] = its.columns.return[row] as number;
     }
   }
   addNemesis(Infinity, true);
   const ordered = moved.map((its) => ({
-    ...(its.places.every((place, row) => place === row)
+    ...(its.targets.every((target, row) => target === row)
       ? its.columns
-      : rearranged(its.columns, its.places)),
+      : permuteRows(its.columns, its.targets)),
     invoke: its.invoke,
     return: its.return,
   }));
@@ -154,7 +156,7 @@ function timeOf(events: readonly HistoryEvent[], at: number): number {
   return events[at]?.time ?? 0;
 }
 
-function picked(lines: Int32Array | undefined, positions: Int32Array): Int32Array {
+function pickLines(lines: Int32Array | undefined, positions: Int32Array): Int32Array {
   const its = new Int32Array(positions.length);
   for (let i = 0; i < its.length; i++) {
     const position = positions[i] as number;
@@ -190,10 +192,10 @@ export function joinedLogs(
 ): TimesRunBack | undefined {
   if (isSurelyInOrder(columns)) return undefined;
   const times = timesByPosition(columns);
-  const position = nextRunBack(times, 0);
+  const position = nextBackwardJump(times, 0);
   if (position === times.length) return undefined;
   let count = 0;
-  for (let at = position; at < times.length; at = nextRunBack(times, at)) count++;
+  for (let at = position; at < times.length; at = nextBackwardJump(times, at)) count++;
   return !isNumbered && isJoined(columns, times, position, infoPositions)
     ? { type: 'joined', logs: count + 1, position }
     : { type: 'mixed', times: count, position };
@@ -249,7 +251,7 @@ function timesByPosition(columns: Columns): Float64Array {
 }
 
 /** Returns the next position at which time goes backwards, or the length if there is none. */
-function nextRunBack(times: Float64Array, from: number): number {
+function nextBackwardJump(times: Float64Array, from: number): number {
   let last = -Infinity;
   for (let position = from; position < times.length; position++) {
     const time = times[position] as number;
@@ -271,7 +273,7 @@ function isJoined(
   let log = 0;
   let end = first;
   for (let row = 0; row < size; row++) {
-    for (; (invoke[row] as number) >= end; log++) end = nextRunBack(times, end);
+    for (; (invoke[row] as number) >= end; log++) end = nextBackwardJump(times, end);
     const process = processes[row] as number;
     const begin = invoke[row] as number;
     const position =

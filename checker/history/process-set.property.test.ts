@@ -9,11 +9,11 @@ test('ProcessSet contains exactly the added ids, including negative and very lar
     fc.constantFrom(1023, 1024, 2 ** 31, 2 ** 32, -1024, -1025),
   );
   fc.assert(
-    fc.property(fc.array(id), fc.array(id), (added, asked) => {
+    fc.property(fc.array(id), fc.array(id), (added, queried) => {
       const set = new ProcessSet();
       for (const each of added) set.add(each);
       const known = new Set(added);
-      for (const each of [...added, ...asked]) expect(set.has(each)).toBe(known.has(each));
+      for (const each of [...added, ...queried]) expect(set.has(each)).toBe(known.has(each));
     }),
   );
 });

@@ -58,20 +58,24 @@ export function columnsOf(
   operations: readonly Operation[],
   refused: readonly Operation[] = [],
 ): Columns {
-  const common = { keys: new Names(), nodes: new Names(), values: new Values() };
-  const columns = columnsWith(operations, common);
+  const common = { keys: new NameTable(), nodes: new NameTable(), values: new Values() };
+  const columns = buildColumns(operations, common);
   if (refused.length === 0) return columns;
   const sorted = refused.toSorted((a, b) => a.invoke - b.invoke);
-  return { ...columns, refused: columnsWith(sorted, common) };
+  return { ...columns, refused: buildColumns(sorted, common) };
 }
 
-function columnsWith(
+function buildColumns(
   operations: readonly Operation[],
-  { keys, nodes, values }: { readonly keys: Names; readonly nodes: Names; readonly values: Values },
+  {
+    keys,
+    nodes,
+    values,
+  }: { readonly keys: NameTable; readonly nodes: NameTable; readonly values: Values },
 ): Columns {
   const size = operations.length;
-  const functions = new Names();
-  const name = (names: Names, text: string | undefined): number =>
+  const functions = new NameTable();
+  const name = (names: NameTable, text: string | undefined): number =>
     text === undefined ? ABSENT : names.number(text);
   return {
     size,
@@ -117,7 +121,7 @@ export function columnsFrom(snapshot: ColumnsSnapshot): Columns {
 }
 
 /** Numbers strings from 0 in insertion order. */
-export class Names {
+export class NameTable {
   readonly #numbers = new Map<string, number>();
   readonly texts: string[] = [];
 
@@ -392,15 +396,15 @@ function eventsInOrder({ size, invoke, return: returns }: Columns): Int32Array {
     return events;
   }
   // The positions are nearly dense, so each gets a slot. 0 marks an empty slot.
-  const places = new Int32Array(span);
+  const slots = new Int32Array(span);
   for (let row = 0; row < size; row++) {
-    places[(invoke[row] as number) - least] = 2 * row + 1;
+    slots[(invoke[row] as number) - least] = 2 * row + 1;
     const position = returns[row] as number;
-    if (position !== NEVER) places[position - least] = 2 * row + 2;
+    if (position !== NEVER) slots[position - least] = 2 * row + 2;
   }
   for (let i = 0; i < span; i++) {
-    const place = places[i] as number;
-    if (place !== 0) events[next++] = place - 1;
+    const slot = slots[i] as number;
+    if (slot !== 0) events[next++] = slot - 1;
   }
   assert(next === events.length, 'events have distinct positions');
   return events;

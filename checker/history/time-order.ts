@@ -1,5 +1,5 @@
 /** Events within this distance of their sorted position are moved by insertion sort. */
-const NEAR = 32;
+const INSERTION_DISTANCE_MAX = 32;
 
 /**
  * Sorts the events of operations by time. At equal timestamps, invocations come before completions:
@@ -14,7 +14,7 @@ const NEAR = 32;
  * @returns 2·i for a start and 2·i+1 for an end
  */
 export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int32Array {
-  const isInstant = (begin: number): boolean =>
+  const hasZeroDuration = (begin: number): boolean =>
     times[begin] === times[begin + 1] && fractions?.[begin] === fractions?.[begin + 1];
   const isAfter = (one: number, other: number): boolean => {
     const difference = (times[one] as number) - (times[other] as number);
@@ -24,10 +24,10 @@ export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int
       if (rest !== 0) return rest > 0;
     }
     if (((one | other) & 1) === 1) return (one & 1) > (other & 1);
-    return isInstant(other) && !isInstant(one);
+    return hasZeroDuration(other) && !hasZeroDuration(one);
   };
-  let events: Int32Array = beginningsThenEnds(times);
-  let starts = sortedParts(events, isAfter);
+  let events: Int32Array = startsThenEnds(times);
+  let starts = buildSortedRuns(events, isAfter);
   if (starts.length <= 2) return events;
   let merged: Int32Array = new Int32Array(events.length);
   while (starts.length > 2) {
@@ -39,7 +39,7 @@ export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int
 
 type IsAfter = (one: number, other: number) => boolean;
 
-function beginningsThenEnds(times: Float64Array): Int32Array {
+function startsThenEnds(times: Float64Array): Int32Array {
   let ends = 0;
   for (let end = 1; end < times.length; end += 2) if (times[end] !== Infinity) ends++;
   const events = new Int32Array(times.length / 2 + ends);
@@ -50,12 +50,15 @@ function beginningsThenEnds(times: Float64Array): Int32Array {
 }
 
 /** Insertion-sorts nearby events. Returns the start of each sorted run, and the total length. */
-function sortedParts(events: Int32Array, isAfter: IsAfter): readonly number[] {
+function buildSortedRuns(events: Int32Array, isAfter: IsAfter): readonly number[] {
   const starts = [0];
   let start = 0;
   for (let i = 1; i < events.length; i++) {
     const event = events[i] as number;
-    if (i - start > NEAR && isAfter(events[i - NEAR] as number, event)) {
+    if (
+      i - start > INSERTION_DISTANCE_MAX &&
+      isAfter(events[i - INSERTION_DISTANCE_MAX] as number, event)
+    ) {
       start = i;
       starts.push(i);
       continue;

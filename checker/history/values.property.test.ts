@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Json } from './history.ts';
 import { canonicalJson, isArray } from './json.ts';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { NULL, Values } from './values.ts';
 
 /** Generates JSON values, often from a small pool so that equal values occur. */
@@ -32,7 +32,7 @@ const { json } = fc.letrec<{ json: Json }>((tie) => ({
 }));
 
 /** Interns a value through the incremental methods that the byte-level readers use. */
-function byParts(values: Values, value: Json): number {
+function internIncrementally(values: Values, value: Json): number {
   if (typeof value === 'boolean') return values.boolean(value);
   if (typeof value === 'number') return values.number(value);
   if (typeof value === 'string' && /^[ -~]*$/.test(value)) {
@@ -41,15 +41,17 @@ function byParts(values: Values, value: Json): number {
   }
   if (value === null || !isArray(value)) return values.id(value);
   const begin = values.beginArray();
-  for (const element of value) values.element(byParts(values, element));
+  for (const element of value) values.element(internIncrementally(values, element));
   return values.endArray(begin);
 }
 
 /** Reverses the order of object members. */
-function reversed(value: Json): Json {
+function reverseMembers(value: Json): Json {
   if (value === null || typeof value !== 'object') return value;
-  if (isArray(value)) return value.map(reversed);
-  const members = Object.entries(value).map(([name, member]) => [name, reversed(member)] as const);
+  if (isArray(value)) return value.map(reverseMembers);
+  const members = Object.entries(value).map(
+    ([name, member]) => [name, reverseMembers(member)] as const,
+  );
   return Object.fromEntries(members.toReversed());
 }
 
@@ -68,8 +70,8 @@ test.each([false, true])(
         for (const each of all.slice(known)) first.id([each, 'elsewhere']);
         const ids = all.map((each) => later.id(each));
         expect(ids.slice(0, known)).toEqual(early);
-        expect(all.map((each) => byParts(later, each))).toEqual(ids);
-        expect(all.map((each) => later.id(reversed(each)))).toEqual(ids);
+        expect(all.map((each) => internIncrementally(later, each))).toEqual(ids);
+        expect(all.map((each) => later.id(reverseMembers(each)))).toEqual(ids);
         const texts = all.map(canonicalJson);
         for (const [i, a] of texts.entries()) {
           for (const [j, b] of texts.entries()) {
@@ -81,9 +83,9 @@ test.each([false, true])(
           expect(canonicalJson(later.value(ids[i] as number))).toBe(a);
         }
       }),
-      { numRuns: runs(3000) },
+      { numRuns: scaleRuns(3000) },
     );
-    expect(Math.min(equal, different)).toBeGreaterThan(runs(300));
+    expect(Math.min(equal, different)).toBeGreaterThan(scaleRuns(300));
   },
 );
 

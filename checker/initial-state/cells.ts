@@ -1,16 +1,16 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray } from '../history/json.ts';
-import type { Beginnings, FirstOperation } from './beginning.ts';
-import { heldAtFirst, type Demand } from './held-values.ts';
+import type { Beginnings, FirstOperation } from './setup.ts';
+import { candidateInitialValues, type RegisterAccess } from './initial-values.ts';
 
 /** A transaction's access to one cell. */
-export interface CellDemand extends Demand {
+export interface CellAccess extends RegisterAccess {
   readonly cell: Json;
 }
 
 /** The initial states of a multi-register: `{"x": 0}`, `[["x", 0]]`, or one value for all cells. */
-export function cellBeginnings(
-  demandsOf: (operation: Operation) => readonly CellDemand[],
+export function cellInitialStates(
+  accessesOf: (operation: Operation) => readonly CellAccess[],
   hasDelete: boolean,
 ): Beginnings {
   const txn = (cells: readonly (readonly [Json, Json])[]): FirstOperation => {
@@ -21,8 +21,8 @@ export function cellBeginnings(
   };
   const byCell = (
     operations: readonly Operation[],
-  ): readonly (readonly [Json, readonly CellDemand[]])[] => {
-    const demands = Map.groupBy(operations.flatMap(demandsOf), ({ cell }) => canonicalJson(cell));
+  ): readonly (readonly [Json, readonly CellAccess[]])[] => {
+    const demands = Map.groupBy(operations.flatMap(accessesOf), ({ cell }) => canonicalJson(cell));
     return [...demands.values()].map((its) => [its[0]?.cell ?? null, its]);
   };
   const ofCells: NonNullable<Beginnings['ofCells']> = (stateOf, operations) => {
@@ -30,7 +30,7 @@ export function cellBeginnings(
     const open: FirstOperation[] = [];
     for (const [cell, demands] of byCell(operations)) {
       const state = stateOf(cell);
-      const values = state === undefined ? heldAtFirst(demands) : [state];
+      const values = state === undefined ? candidateInitialValues(demands) : [state];
       // Without `delete`, an absent cell cannot be set up by a write, so null is dropped here.
       const able = values.filter((value) => hasDelete || value !== null);
       if (able.length > 1) for (const value of able) open.push(txn([[cell, value]]));
@@ -43,7 +43,7 @@ export function cellBeginnings(
     at(state, operations) {
       const all = (value: Json): readonly (readonly [Json, Json])[] =>
         byCell(operations()).map(([cell]) => [cell, value]);
-      const cells = cellsIn(state) ?? all(state);
+      const cells = parseCells(state) ?? all(state);
       const held = cells.filter(([, value]) => value !== null);
       return held.length === 0 ? [] : [[txn(held)]];
     },
@@ -52,7 +52,7 @@ export function cellBeginnings(
 }
 
 /** Parses a state as [cell, value] pairs. Returns undefined if it is one value for all cells. */
-function cellsIn(state: Json): readonly (readonly [Json, Json])[] | undefined {
+function parseCells(state: Json): readonly (readonly [Json, Json])[] | undefined {
   if (state === null) return [];
   if (!isArray(state)) return typeof state === 'object' ? Object.entries(state) : undefined;
   const cells = state.map((each) => {

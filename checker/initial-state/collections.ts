@@ -2,16 +2,16 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray } from '../history/json.ts';
 import { Tally } from '../models/elements.ts';
 import {
-  BEGINNINGS_MAX,
-  inOrder,
-  sideBySide,
+  INITIAL_STATES_MAX,
+  sequentialSetup,
+  concurrentSetup,
   type Beginning,
   type Beginnings,
   type FirstOperation,
-} from './beginning.ts';
+} from './setup.ts';
 import { lowerBound } from '../lower-bound.ts';
 
-function listOf(state: Json): readonly Json[] | string {
+function parseElements(state: Json): readonly Json[] | string {
   if (state === null) return [];
   if (!isArray(state)) return 'expected an array of the initial elements, such as [1,2]';
   return state.includes(null) ? 'null is not a valid element' : state;
@@ -21,16 +21,16 @@ function setupFromElements(
   state: Json,
   put: (element: Json) => FirstOperation,
 ): Beginning | string {
-  const elements = listOf(state);
-  return typeof elements === 'string' ? elements : inOrder(elements.map(put));
+  const elements = parseElements(state);
+  return typeof elements === 'string' ? elements : sequentialSetup(elements.map(put));
 }
 
-function putter(f: string): (element: Json) => FirstOperation {
+function insertionFactory(f: string): (element: Json) => FirstOperation {
   return (element) => ({ f, input: element, output: element });
 }
 
 /** Returns the completed reads with their elements. */
-function readsOf(operations: readonly Operation[]): readonly (Operation & {
+function completedReads(operations: readonly Operation[]): readonly (Operation & {
   readonly seen: readonly Json[];
 })[] {
   return operations.flatMap((operation) => {
@@ -45,10 +45,10 @@ function readsOf(operations: readonly Operation[]): readonly (Operation & {
  * every read can be assumed initial, because adding it again changes nothing. One candidate
  * therefore suffices. It omits elements that were added before the first read.
  */
-export const setBeginnings: Beginnings = {
-  at: (state) => setupFromElements(state, putter('add')),
+export const setInitialStates: Beginnings = {
+  at: (state) => setupFromElements(state, insertionFactory('add')),
   any(operations) {
-    const [first, ...others] = readsOf(operations);
+    const [first, ...others] = completedReads(operations);
     if (first === undefined) return [[]];
     /** Counts the consecutive reads that returned each candidate element. */
     const streaks = new Tally();
@@ -69,7 +69,7 @@ export const setBeginnings: Beginnings = {
       reads++;
     }
     const inAll = [...streaks.entries()].filter(([, streak]) => streak === reads);
-    return [inOrder(inAll.map(([element]) => putter('add')(element)))];
+    return [sequentialSetup(inAll.map(([element]) => insertionFactory('add')(element)))];
   },
 };
 
@@ -77,23 +77,25 @@ export const setBeginnings: Beginnings = {
  * The initial states of an append-only list: the prefixes of the shortest read that have a feasible
  * length. A read includes all appends acknowledged before it and none invoked after it.
  */
-export const listBeginnings: Beginnings = {
-  at: (state) => setupFromElements(state, putter('append')),
+export const listInitialStates: Beginnings = {
+  at: (state) => setupFromElements(state, insertionFactory('append')),
   any(operations) {
-    const reads = readsOf(operations);
+    const reads = completedReads(operations);
     const shortest = reads.toSorted((a, b) => a.seen.length - b.seen.length)[0]?.seen ?? [];
     const appends = operations.filter(({ f }) => f === 'append');
-    const begun = appends.map(({ invoke }) => invoke);
+    const invocations = appends.map(({ invoke }) => invoke);
     const done = appends.map((each) => each.return).toSorted((a, b) => a - b);
     let least = 0;
     let most = shortest.length;
     for (const { seen, invoke, return: end } of reads) {
-      least = Math.max(least, seen.length - countBelow(begun, end));
+      least = Math.max(least, seen.length - countBelow(invocations, end));
       most = Math.min(most, seen.length - countBelow(done, invoke));
     }
-    if (most - least >= BEGINNINGS_MAX) return undefined;
+    if (most - least >= INITIAL_STATES_MAX) return undefined;
     const lengths = Array.from({ length: Math.max(1, most - least + 1) }, (_, i) => least + i);
-    return lengths.map((length) => inOrder(shortest.slice(0, length).map(putter('append'))));
+    return lengths.map((length) =>
+      sequentialSetup(shortest.slice(0, length).map(insertionFactory('append'))),
+    );
   },
 };
 
@@ -103,7 +105,7 @@ function countBelow(sorted: readonly number[], bound: number): number {
 }
 
 /** The insertions and removals of one element. */
-interface Traffic {
+interface ElementOperations {
   readonly element: Json;
   readonly puts: Operation[];
   readonly takes: Operation[];
@@ -122,57 +124,59 @@ interface Traffic {
  * If no removal found it empty, every removed element may be initial. That makes a queue always
  * valid, but a stack still has to return the newest element first.
  */
-export function takingBeginnings(put: string, take: string): Beginnings {
-  const putFirst = putter(put);
+export function queueInitialStates(put: string, take: string): Beginnings {
+  const putFirst = insertionFactory(put);
   return {
     at: (state) => setupFromElements(state, putFirst),
     any(operations) {
-      const { traffic, empties, crashed } = trafficOf(operations, put, take);
+      const { traffic, empties, crashed } = groupByElement(operations, put, take);
       if (empties.length === 0) {
-        const least = traffic.flatMap((each) => repeated(each.element, missing(each)));
+        const least = traffic.flatMap((each) => repeat(each.element, minInitialCount(each)));
         const taken = traffic.flatMap(({ element, takes }) =>
           takes.map((each) => ({ element, end: each.return })),
         );
         const all = taken.toSorted((a, b) => a.end - b.end).map(({ element }) => element);
         const isAny = put === 'push';
-        const most = isAny ? sideBySide(all.map(putFirst)) : inOrder(all.map(putFirst));
-        return least.length === all.length ? [most] : [sideBySide(least.map(putFirst)), most];
+        const most = isAny
+          ? concurrentSetup(all.map(putFirst))
+          : sequentialSetup(all.map(putFirst));
+        return least.length === all.length ? [most] : [concurrentSetup(least.map(putFirst)), most];
       }
       const lost = crashed.map(({ invoke }) => invoke);
       let choices: readonly Json[][] = [[]];
       for (const each of traffic) {
-        const least = missing(each);
-        const most = Math.max(least, room(each, empties, lost));
-        if (choices.length * (most - least + 1) > BEGINNINGS_MAX) return undefined;
+        const least = minInitialCount(each);
+        const most = Math.max(least, maxInitialCount(each, empties, lost));
+        if (choices.length * (most - least + 1) > INITIAL_STATES_MAX) return undefined;
         for (const inside of choices) for (let i = 0; i < least; i++) inside.push(each.element);
         if (most === least) continue;
         choices = Array.from({ length: most - least + 1 }, (_, more) =>
-          choices.map((inside) => [...inside, ...repeated(each.element, more)]),
+          choices.map((inside) => [...inside, ...repeat(each.element, more)]),
         ).flat();
       }
-      return choices.map((inside) => sideBySide(inside.map(putFirst)));
+      return choices.map((inside) => concurrentSetup(inside.map(putFirst)));
     },
     likely(operations) {
-      const { traffic } = trafficOf(operations, put, take);
-      const least = traffic.flatMap((each) => repeated(each.element, missing(each)));
-      return least.length === 0 ? [] : [sideBySide(least.map(putFirst))];
+      const { traffic } = groupByElement(operations, put, take);
+      const least = traffic.flatMap((each) => repeat(each.element, minInitialCount(each)));
+      return least.length === 0 ? [] : [concurrentSetup(least.map(putFirst))];
     },
   };
 }
 
-function trafficOf(
+function groupByElement(
   operations: readonly Operation[],
   put: string,
   take: string,
 ): {
-  readonly traffic: readonly Traffic[];
+  readonly traffic: readonly ElementOperations[];
   readonly empties: readonly Operation[];
   readonly crashed: readonly Operation[];
 } {
-  const byElement = new Map<string, Traffic>();
+  const byElement = new Map<string, ElementOperations>();
   const empties: Operation[] = [];
   const crashed: Operation[] = [];
-  const of = (element: Json): Traffic => {
+  const of = (element: Json): ElementOperations => {
     const text = canonicalJson(element);
     const its = byElement.get(text) ?? { element, puts: [], takes: [] };
     byElement.set(text, its);
@@ -190,23 +194,23 @@ function trafficOf(
 }
 
 /** Returns the minimum initial count: the largest excess of removals over invoked insertions. */
-function missing({ puts, takes }: Traffic): number {
-  const begun = puts.map(({ invoke }) => invoke);
+function minInitialCount({ puts, takes }: ElementOperations): number {
+  const invocations = puts.map(({ invoke }) => invoke);
   const ends = takes.map((each) => each.return).toSorted((a, b) => a - b);
-  return ends.reduce((most, end, i) => Math.max(most, i + 1 - countBelow(begun, end)), 0);
+  return ends.reduce((most, end, i) => Math.max(most, i + 1 - countBelow(invocations, end)), 0);
 }
 
 /** Returns the maximum initial count. `lost` holds the sorted invocations of crashed removals. */
-function room(
-  { puts, takes }: Traffic,
+function maxInitialCount(
+  { puts, takes }: ElementOperations,
   empties: readonly Operation[],
   lost: readonly number[],
 ): number {
-  const begun = takes.map(({ invoke }) => invoke);
+  const invocations = takes.map(({ invoke }) => invoke);
   const done = puts.map((each) => each.return).toSorted((a, b) => a - b);
   let most = Infinity;
   for (const { invoke, return: end } of empties) {
-    const taken = countBelow(begun, end);
+    const taken = countBelow(invocations, end);
     most = Math.min(most, taken, taken + countBelow(lost, end) - countBelow(done, invoke));
     // A lower bound than this makes no difference.
     if (most <= 0) break;
@@ -214,6 +218,6 @@ function room(
   return most;
 }
 
-function repeated(element: Json, times: number): readonly Json[] {
+function repeat(element: Json, times: number): readonly Json[] {
   return Array.from({ length: times }, () => element);
 }

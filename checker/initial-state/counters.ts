@@ -1,5 +1,5 @@
 import type { Operation } from '../history/history.ts';
-import { BEGINNINGS_MAX, type Beginning, type Beginnings } from './beginning.ts';
+import { INITIAL_STATES_MAX, type Beginning, type Beginnings } from './setup.ts';
 
 /** Any one result gives all possible sums. Further results only narrow them down, up to this cost. */
 const ADDS_EXAMINED_MAX = 2_000_000;
@@ -8,17 +8,17 @@ const ADDS_EXAMINED_MAX = 2_000_000;
  * The initial states of a counter. Any observed sum determines the initial value, except that any
  * subset of the concurrent additions may have been included.
  */
-export function counterBeginnings(isGrowing: boolean): Beginnings {
+export function counterInitialStates(isGrowing: boolean): Beginnings {
   const from = (sum: number): Beginning =>
     sum === 0 ? [] : [[{ f: 'add', input: sum, output: sum }]];
   const any = (operations: readonly Operation[]): readonly number[] | undefined => {
-    const told = operations.filter(({ f, outcome }) => f !== 'add' && outcome === 'ok');
-    if (told.length === 0) return [0];
+    const observed = operations.filter(({ f, outcome }) => f !== 'add' && outcome === 'ok');
+    if (observed.length === 0) return [0];
     const adds = operations.filter(({ f, input }) => f !== 'read' && input !== 0);
     let fewest: ReadonlySet<number> | undefined;
     let examined = 0;
-    for (const each of told) {
-      const sums = firstSums(each, adds, fewest?.size ?? BEGINNINGS_MAX);
+    for (const each of observed) {
+      const sums = possibleInitialSums(each, adds, fewest?.size ?? INITIAL_STATES_MAX);
       if (sums !== undefined) fewest = sums;
       const later = adds.findIndex(({ invoke }) => invoke > each.return);
       examined += later < 0 ? adds.length : later;
@@ -42,19 +42,19 @@ export function counterBeginnings(isGrowing: boolean): Beginnings {
 }
 
 /** Returns the initial values that fit one result; undefined if there are more than `most`. */
-function firstSums(
-  told: Operation,
+function possibleInitialSums(
+  observed: Operation,
   adds: readonly Operation[],
   most: number,
 ): ReadonlySet<number> | undefined {
-  const own = told.f === 'incr' ? Number(told.input) : 0;
-  let certain = Number(told.output) - own;
+  const own = observed.f === 'incr' ? Number(observed.input) : 0;
+  let certain = Number(observed.output) - own;
   /** Sums of the additions that may or may not have been counted. */
   let open = new Set([0]);
   for (const { id, invoke, return: end, input } of adds) {
-    if (invoke > told.return) break;
-    if (id === told.id) continue;
-    if (end < told.invoke) certain -= Number(input);
+    if (invoke > observed.return) break;
+    if (id === observed.id) continue;
+    if (end < observed.invoke) certain -= Number(input);
     else open = open.union(new Set(open.values().map((sum) => sum + Number(input))));
     if (open.size > most) return undefined;
   }

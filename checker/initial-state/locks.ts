@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
-import type { Beginnings, FirstOperation } from './beginning.ts';
+import type { Beginnings, FirstOperation } from './setup.ts';
 
 function acquire(process?: number, token: Json = null): FirstOperation {
   const by = process === undefined ? {} : { process };
@@ -12,7 +12,7 @@ function isFree(state: Json): boolean {
 }
 
 /** The initial states of a lock without owners: `true` or `"held"`, `false` or `"free"`. */
-export const mutexBeginnings: Beginnings = {
+export const mutexInitialStates: Beginnings = {
   at(state) {
     if (isFree(state)) return [];
     return state === true || state === 'held'
@@ -27,7 +27,7 @@ export const mutexBeginnings: Beginnings = {
  * is the process that releases more often than it acquires, with that excess as the depth. A
  * greater depth or another owner would only block other processes.
  */
-export const reentrantBeginnings: Beginnings = {
+export const reentrantInitialStates: Beginnings = {
   at(state) {
     if (isFree(state)) return [];
     const [process, depth = 1] = isArray(state) ? state : [state];
@@ -57,7 +57,7 @@ export const reentrantBeginnings: Beginnings = {
  * The lowest token allows the most histories. The only candidate owner is a process whose first
  * operation is a release.
  */
-export const fencedBeginnings: Beginnings = {
+export const fencedInitialStates: Beginnings = {
   at(state) {
     if (isFree(state)) return [];
     const [owner = null, token = null] = isArray(state) ? state : [null, state];

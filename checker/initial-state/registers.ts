@@ -1,28 +1,30 @@
 import type { Json, Operation } from '../history/history.ts';
 import { textOf } from '../history/json.ts';
 import type { Overwrite } from '../models/model.ts';
-import { sideBySide, type Beginning, type Beginnings, type FirstOperation } from './beginning.ts';
-import { heldAtFirst, type Demand } from './held-values.ts';
+import { concurrentSetup, type Beginning, type Beginnings, type FirstOperation } from './setup.ts';
+import { candidateInitialValues, type RegisterAccess } from './initial-values.ts';
 
 type OverwriteOf = (operation: Operation) => Overwrite | undefined;
 
 /** The initial states of a register: any value, set up by a write. */
-export function registerBeginnings(overwriteOf: OverwriteOf): Beginnings {
+export function registerInitialStates(overwriteOf: OverwriteOf): Beginnings {
   const write = (value: Json): FirstOperation => ({ f: 'write', input: value, output: value });
   return {
     at: (state) => (state === null ? [] : [[write(state)]]),
     any(operations) {
-      const values = heldAtFirst(operations.map((each) => demandOf(each, overwriteOf(each))));
+      const values = candidateInitialValues(
+        operations.map((each) => toAccess(each, overwriteOf(each))),
+      );
       const written = values.filter((value) => value !== null).map(write);
       // Null cannot be written, so an absent value needs a separate, empty setup.
       const nothing: readonly Beginning[] = values.includes(null) ? [[]] : [];
-      return written.length === 0 ? nothing : [...nothing, sideBySide(written)];
+      return written.length === 0 ? nothing : [...nothing, concurrentSetup(written)];
     },
   };
 }
 
 /** The initial states of one key of a key-value store, which supports appends. */
-export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
+export function kvInitialStates(overwriteOf: OverwriteOf): Beginnings {
   const put = (value: Json): FirstOperation =>
     value === null
       ? { f: 'delete', input: null, output: null }
@@ -31,21 +33,22 @@ export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
     at: (state) => (state === null ? [] : [[put(state)]]),
     any(operations) {
       const appends = operations.filter(({ f }) => f === 'append');
-      const telling = appends.length === 0 ? operations : tellingOf(operations, overwriteOf);
-      const demands = telling.map((operation): Demand => {
+      const informative =
+        appends.length === 0 ? operations : selectInformative(operations, overwriteOf);
+      const demands = informative.map((operation): RegisterAccess => {
         const { f, output, outcome } = operation;
         // An empty result may mean an absent key or an empty string.
         const isEmpty = f === 'get' && outcome === 'ok' && output === '';
-        const demand = demandOf(operation, isEmpty ? { requires: '' } : overwriteOf(operation));
-        const wants = demand.wants?.flatMap((value) => begunWith(value, operation, appends));
+        const demand = toAccess(operation, isEmpty ? { requires: '' } : overwriteOf(operation));
+        const wants = demand.wants?.flatMap((value) => stripAppends(value, operation, appends));
         return {
           ...demand,
           ...(wants === undefined ? {} : { wants: isEmpty ? [null, ...wants] : wants }),
           isPartial: f === 'append',
         };
       });
-      const values = heldAtFirst(demands);
-      return [values.length === 1 && values[0] === null ? [] : sideBySide(values.map(put))];
+      const values = candidateInitialValues(demands);
+      return [values.length === 1 && values[0] === null ? [] : concurrentSetup(values.map(put))];
     },
   };
 }
@@ -57,21 +60,21 @@ const FIRST_READS_MAX = 16;
  * Leaves out reads that are not needed to find the initial value, because each costs a pass over the
  * appends: those invoked after it was overwritten, and all others once some have certainly seen it.
  */
-function tellingOf(
+function selectInformative(
   operations: readonly Operation[],
   overwriteOf: OverwriteOf,
 ): readonly Operation[] {
   const writes = operations.filter((each) => overwriteOf(each)?.produces !== undefined);
-  const begun = writes[0]?.invoke ?? Infinity;
+  const initial = writes[0]?.invoke ?? Infinity;
   const overwritten = writes.reduce((first, each) => Math.min(first, each.return), Infinity);
-  const certain = operations.filter((each) => each.f === 'get' && each.return < begun);
+  const certain = operations.filter((each) => each.f === 'get' && each.return < initial);
   const first = new Set(certain.slice(0, FIRST_READS_MAX));
   return operations.filter(
     (each) => each.f !== 'get' || (first.size > 0 ? first.has(each) : each.invoke < overwritten),
   );
 }
 
-function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
+function toAccess(operation: Operation, effect: Overwrite | undefined): RegisterAccess {
   const { f, invoke, return: end, outcome } = operation;
   const { requires, forbids, produces } = effect ?? {};
   // The result of a crashed read is unknown.
@@ -89,7 +92,7 @@ function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
  * Returns the initial values that could lead to `found` through appends. The value includes all
  * appends acknowledged before the operation and none invoked after it.
  */
-function begunWith(found: Json, by: Operation, appends: readonly Operation[]): readonly Json[] {
+function stripAppends(found: Json, by: Operation, appends: readonly Operation[]): readonly Json[] {
   if (typeof found !== 'string' || appends.length === 0) return [found];
   const before = appends.filter(({ invoke }) => invoke < by.return);
   const texts = new Set(before.map(({ input }) => textOf(input)));
@@ -98,7 +101,7 @@ function begunWith(found: Json, by: Operation, appends: readonly Operation[]): r
     each.reduce((sum, { input }) => sum + textOf(input).length, 0);
   const most = lengthOf(before);
   const least = lengthOf(before.filter((each) => each.return < by.invoke));
-  const begun: Json[] = [];
+  const initial: Json[] = [];
   const fits = new Set([found.length]);
   for (let at = found.length; at >= Math.max(0, found.length - most); at--) {
     const isEnd =
@@ -106,8 +109,8 @@ function begunWith(found: Json, by: Operation, appends: readonly Operation[]): r
       lengths.some((length) => fits.has(at + length) && texts.has(found.slice(at, at + length)));
     if (!isEnd) continue;
     fits.add(at);
-    if (found.length - at >= least) begun.push(found.slice(0, at));
+    if (found.length - at >= least) initial.push(found.slice(0, at));
   }
   // Appending to an absent key is also allowed.
-  return begun.includes('') && before.length > 0 ? [...begun, null] : begun;
+  return initial.includes('') && before.length > 0 ? [...initial, null] : initial;
 }

@@ -1,13 +1,19 @@
-import { inOrder, type Beginnings } from '../initial-state/beginning.ts';
+import { sequentialSetup, type Beginnings } from '../initial-state/setup.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, fieldsOf, isArray, listOf, sameJson } from '../history/json.ts';
 import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
-import { malformedObservation, ofKey, shortKey, show, unknownFunction } from './register.ts';
-import { describeCall } from './wording.ts';
-import { word } from './words.ts';
+import {
+  validateUnconditional,
+  formatKeySuffix,
+  shortKey,
+  show,
+  unknownFunctionMessage,
+} from './register.ts';
+import { describeCall } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
-const MOVED = { from: 'a', to: 'b', amount: 5 };
+const EXAMPLE_TRANSFER = { from: 'a', to: 'b', amount: 5 };
 const FUNCTIONS = ['transfer', 'read'] as const;
 
 interface Transfer {
@@ -19,9 +25,9 @@ interface Transfer {
 /** The initial state of a bank is given as its balances or as their total. */
 const begins: Beginnings = {
   at: (state) =>
-    toldBy(state) === undefined
+    parseBankRead(state) === undefined
       ? 'expected the balance of each account, such as {"a":40,"b":60}, or their sum'
-      : inOrder([{ f: 'read', input: null, output: state }]),
+      : sequentialSetup([{ f: 'read', input: null, output: state }]),
   // The model already allows any initial balances.
   any: () => [[]],
   likely: () => [],
@@ -47,7 +53,7 @@ function bankModel(name: string, least: number): Model {
     if (operation.f === 'read') {
       return operation.outcome === 'info' ? state : afterRead(state, operation.output, least);
     }
-    const transfer = transferOf(operation.input);
+    const transfer = parseTransfer(operation.input);
     return transfer === undefined ? REJECTED : afterTransfer(state, transfer, least);
   };
   return {
@@ -55,8 +61,8 @@ function bankModel(name: string, least: number): Model {
     about: `bank accounts with transfers${least === 0 ? '' : ' and overdrafts'}`,
     functions: FUNCTIONS,
     words: [
-      word('transfer', MOVED, MOVED, ''),
-      word(
+      exampleOperation('transfer', EXAMPLE_TRANSFER, EXAMPLE_TRANSFER, ''),
+      exampleOperation(
         'read',
         null,
         { a: 40, b: 60 },
@@ -71,12 +77,12 @@ function bankModel(name: string, least: number): Model {
     // A completed read is not read-only, because the first one fixes the balances.
     isReadOnly: ({ f, outcome }) => f === 'read' && outcome === 'info',
     effectKey({ f, input, output, outcome }) {
-      if (f === 'transfer') return `transfer ${canonicalJson({ ...transferOf(input) })}`;
-      return outcome === 'info' ? 'read' : `read ${canonicalJson(toldBy(output) ?? null)}`;
+      if (f === 'transfer') return `transfer ${canonicalJson({ ...parseTransfer(input) })}`;
+      return outcome === 'info' ? 'read' : `read ${canonicalJson(parseBankRead(output) ?? null)}`;
     },
     commutes(a, b) {
       if (a.f !== b.f) return false;
-      const [one, other] = [transferOf(a.input), transferOf(b.input)];
+      const [one, other] = [parseTransfer(a.input), parseTransfer(b.input)];
       // Reads always commute. Transfers commute unless one funds the other's source account.
       return one?.to === undefined || (one.to !== other?.from && other?.to !== one.from);
     },
@@ -93,27 +99,27 @@ function bankModel(name: string, least: number): Model {
 /** Formats an operation, as in `transfer of k1 5 from a to b`. */
 function describe(operation: Operation): string {
   if (operation.f === 'read') return describeCall(operation, show(operation.output));
-  const transfer = transferOf(operation.input);
+  const transfer = parseTransfer(operation.input);
   if (transfer === undefined) return describeCall(operation);
   const { from, to, amount } = transfer;
   const unknown = operation.outcome === 'info' ? ' (outcome unknown)' : '';
-  return `transfer${ofKey(operation)} ${amount} from ${shortKey(from)} to ${shortKey(to)}${unknown}`;
+  return `transfer${formatKeySuffix(operation)} ${amount} from ${shortKey(from)} to ${shortKey(to)}${unknown}`;
 }
 
 function malformed(operation: Operation, name: string): string | undefined {
   const { f, input, output, outcome } = operation;
   if (f === 'transfer') {
-    return transferOf(input) === undefined
+    return parseTransfer(input) === undefined
       ? `transfer has value ${show(input)}, expected {from, to, amount} with a non-negative integer amount`
-      : malformedObservation(operation);
+      : validateUnconditional(operation);
   }
-  if (f !== 'read') return unknownFunction(name, FUNCTIONS, operation);
-  return outcome === 'info' || toldBy(output) !== undefined
-    ? malformedObservation(operation)
+  if (f !== 'read') return unknownFunctionMessage(name, FUNCTIONS, operation);
+  return outcome === 'info' || parseBankRead(output) !== undefined
+    ? validateUnconditional(operation)
     : `read returned ${show(output)}, expected the balance of each account, or their sum, in integers`;
 }
 
-function transferOf(input: Json): Transfer | undefined {
+function parseTransfer(input: Json): Transfer | undefined {
   const { from, to, amount } = fieldsOf(input);
   if (from === undefined || to === undefined || from === null || to === null) return undefined;
   if (typeof amount !== 'number' || !Number.isSafeInteger(amount) || amount < 0) return undefined;
@@ -125,9 +131,9 @@ function accountOf(name: Json): string {
 }
 
 /** Parses a read result as balances sorted by account; undefined if it has another form. */
-function balancesOf(told: Json): readonly Json[] | undefined {
-  if (told === null || typeof told !== 'object') return undefined;
-  const pairs: readonly Json[] = isArray(told) ? told : Object.entries(told);
+function parseBalances(observed: Json): readonly Json[] | undefined {
+  if (observed === null || typeof observed !== 'object') return undefined;
+  const pairs: readonly Json[] = isArray(observed) ? observed : Object.entries(observed);
   let cells: readonly Json[] = [];
   for (const pair of pairs) {
     const [name, balance] = listOf(pair);
@@ -138,11 +144,11 @@ function balancesOf(told: Json): readonly Json[] | undefined {
 }
 
 /** Parses a read result as balances or as their total; undefined if it is neither. */
-export function toldBy(output: Json): readonly Json[] | number | undefined {
-  return Number.isSafeInteger(output) ? Number(output) : balancesOf(output);
+export function parseBankRead(output: Json): readonly Json[] | number | undefined {
+  return Number.isSafeInteger(output) ? Number(output) : parseBalances(output);
 }
 
-export function totalOf(balances: readonly Json[]): number {
+export function sumBalances(balances: readonly Json[]): number {
   return balances.reduce<number>((sum, each) => sum + Number(listOf(each)[1]), 0);
 }
 
@@ -169,39 +175,39 @@ function afterTransfer(
 
 function afterRead(state: Json, output: Json, least: number): Json | typeof REJECTED {
   const { holds, moved = [], total = null } = fieldsOf(state);
-  const told = toldBy(output) ?? [];
-  const sum = typeof told === 'number' ? told : totalOf(told);
-  const expected = holds === undefined ? total : totalOf(cellsOf(holds));
+  const observed = parseBankRead(output) ?? [];
+  const sum = typeof observed === 'number' ? observed : sumBalances(observed);
+  const expected = holds === undefined ? total : sumBalances(cellsOf(holds));
   if (expected !== null && expected !== sum) return REJECTED;
-  if (typeof told === 'number') return holds === undefined ? { total: sum, moved } : state;
-  if (holds !== undefined) return sameJson(holds, told) ? state : REJECTED;
-  if (told.some((each) => Number(listOf(each)[1]) < least)) return REJECTED;
+  if (typeof observed === 'number') return holds === undefined ? { total: sum, moved } : state;
+  if (holds !== undefined) return sameJson(holds, observed) ? state : REJECTED;
+  if (observed.some((each) => Number(listOf(each)[1]) < least)) return REJECTED;
   const fits = cellsOf(moved).every((each) => {
     const [account = null, changes] = listOf(each);
     const [change = 0, lowest = 0] = listOf(changes).map(Number);
-    const balance = readCell(told, account);
+    const balance = readCell(observed, account);
     return balance !== null && Number(balance) - change + Math.min(0, lowest) >= least;
   });
-  return fits ? { holds: told } : REJECTED;
+  return fits ? { holds: observed } : REJECTED;
 }
 
 function explain(state: Json, { f, input, output, outcome }: Operation, least: number): string {
   const { holds, total = null } = fieldsOf(state);
   if (f === 'transfer') {
-    const { from = '', to = '' } = transferOf(input) ?? {};
+    const { from = '', to = '' } = parseTransfer(input) ?? {};
     const held = readCell(cellsOf(holds ?? []), from);
     const isThere = held !== null && readCell(cellsOf(holds ?? []), to) !== null;
     return isThere ? `account ${show(from)} held only ${show(held)}` : 'the account does not exist';
   }
   if (outcome === 'info') return 'its result is unknown';
-  const told = toldBy(output) ?? [];
-  const sum = typeof told === 'number' ? told : totalOf(told);
-  const expected = holds === undefined ? total : totalOf(cellsOf(holds));
+  const observed = parseBankRead(output) ?? [];
+  const sum = typeof observed === 'number' ? observed : sumBalances(observed);
+  const expected = holds === undefined ? total : sumBalances(cellsOf(holds));
   if (expected !== null && expected !== sum) {
     return `it read a total of ${sum}, but the accounts hold ${show(expected)}`;
   }
   const isNegative =
-    typeof told !== 'number' && told.some((each) => Number(listOf(each)[1]) < least);
+    typeof observed !== 'number' && observed.some((each) => Number(listOf(each)[1]) < least);
   if (isNegative) return 'it read a negative balance';
   return holds === undefined
     ? 'these balances imply an earlier overdraft, or an account is missing'

@@ -1,6 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { isArray, sameJson } from '../history/json.ts';
-import { placeOf } from './elements.ts';
+import { lowerBoundByJson } from './elements.ts';
 import { show } from './register.ts';
 
 /*
@@ -19,7 +19,7 @@ export function readCell(cells: readonly Json[], key: Json): Json {
 
 /** Returns a copy with one cell changed. A null value deletes the cell. */
 export function writeCell(cells: readonly Json[], key: Json, value: Json): readonly Json[] {
-  const at = placeOf(cells.map(keyOf), key);
+  const at = lowerBoundByJson(cells.map(keyOf), key);
   const found = cells[at];
   const isThere = found !== undefined && sameJson(keyOf(found), key);
   if (value === null) return isThere ? cells.toSpliced(at, 1) : cells;

@@ -5,10 +5,10 @@ import { model as boundedQueue } from './examples/bounded-queue.ts';
 import { model as rateLimiter } from './examples/rate-limiter.ts';
 import type { OwnModel } from './own-model.ts';
 
-const MONEY = [{ f: 'deposit', input: 5 }, { f: 'withdraw', input: 3 }, { f: 'balance' }];
+const ACCOUNT_CALLS = [{ f: 'deposit', input: 5 }, { f: 'withdraw', input: 3 }, { f: 'balance' }];
 
 test('the example models obey all model laws', () => {
-  expect(checkModel(bankAccount, MONEY)).toEqual([]);
+  expect(checkModel(bankAccount, ACCOUNT_CALLS)).toEqual([]);
   const queueCalls = [{ f: 'put', input: 1 }, { f: 'put', input: 'a' }, { f: 'take' }];
   expect(checkModel(boundedQueue, queueCalls)).toEqual([]);
   expect(checkModel(rateLimiter, [{ f: 'allow' }])).toEqual([]);
@@ -30,8 +30,8 @@ const wallet: OwnModel<{ readonly cents: number }> = {
 const equal = (a: { readonly cents: number }, b: { readonly cents: number }): boolean =>
   a.cents === b.cents;
 
-let asked = 0;
-const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = [
+let callCount = 0;
+const BROKEN_MODELS: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = [
   [
     'pure',
     'mutates the state',
@@ -42,7 +42,7 @@ const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = 
       },
     },
   ],
-  ['hash', 'equal, but hash gives', { equal, hash: () => asked++ }],
+  ['hash', 'equal, but hash gives', { equal, hash: () => callCount++ }],
   ['hash', 'must be defined together', { equal }],
   ['equal', 'are equal, but', { equal: () => true, hash: () => 0 }],
   ['equal', 'is not equal to itself', { equal: (a, b) => a !== b && equal(a, b), hash: () => 0 }],
@@ -50,7 +50,7 @@ const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = 
   ['read-only', 'isReadOnly', { isReadOnly: () => true }],
   ['commutes', 'do not commute', { commutes: () => true }],
   ['commutes', 'not symmetric', { commutes: (a, b) => a.f === 'deposit' && b.f === 'balance' }],
-  ['repeatable', 'and then', { step: ({ cents }) => [{ state: { cents }, output: asked++ }] }],
+  ['repeatable', 'and then', { step: ({ cents }) => [{ state: { cents }, output: callCount++ }] }],
   ['step', 'throws', { step: () => JSON.parse('nothing') }],
   ['step', 'returns undefined, expected an array', { step: (() => undefined) as never }],
   ['step', 'returns 5 as an outcome', { step: (() => [5]) as never }],
@@ -61,8 +61,13 @@ const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = 
   ['texts', 'keyOf returns undefined', { keyOf: (() => undefined) as never }],
 ];
 
-test.each(WRONG)('checkModel reports a violation of the %s law: %s', (law, message, wrong) => {
-  const problems = checkModel({ ...wallet, ...wrong }, MONEY);
-  const told = problems.filter((problem) => problem.law === law).map((problem) => problem.message);
-  expect(told.join('\n')).toContain(message);
-});
+test.each(BROKEN_MODELS)(
+  'checkModel reports a violation of the %s law: %s',
+  (law, message, wrong) => {
+    const problems = checkModel({ ...wallet, ...wrong }, ACCOUNT_CALLS);
+    const messages = problems
+      .filter((problem) => problem.law === law)
+      .map((problem) => problem.message);
+    expect(messages.join('\n')).toContain(message);
+  },
+);

@@ -1,7 +1,7 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
-import { wrongOutcomes, type Call, type Outcome, type OwnModel } from './own-model.ts';
-import { valueText } from './value-text.ts';
+import { validateOutcomes, type Call, type Outcome, type OwnModel } from './own-model.ts';
+import { serializeValue } from './value-text.ts';
 
 /** A rule that a custom model must obey. Each member below describes a violation. */
 export type ModelLaw =
@@ -37,7 +37,7 @@ export interface CheckModelOptions {
   readonly states?: number;
 }
 
-const STATES = 200;
+const DEFAULT_STATES_MAX = 200;
 /** The number of problems reported per law. Further ones would be repetitive. */
 const PROBLEMS_MAX = 1;
 
@@ -51,12 +51,12 @@ const PROBLEMS_MAX = 1;
 export function checkModel<State>(
   model: OwnModel<State>,
   calls: readonly { readonly f: string; readonly input?: Json; readonly process?: number }[],
-  { states = STATES }: CheckModelOptions = {},
+  { states = DEFAULT_STATES_MAX }: CheckModelOptions = {},
 ): readonly ModelProblem[] {
-  return new Trial(model, calls.map(callOf), states).run();
+  return new ModelLawChecker(model, calls.map(normalizeCall), states).run();
 }
 
-function callOf(call: {
+function normalizeCall(call: {
   readonly f: string;
   readonly input?: Json;
   readonly process?: number;
@@ -64,7 +64,7 @@ function callOf(call: {
   return { f: call.f, input: call.input ?? null, process: call.process };
 }
 
-class Trial<State> {
+class ModelLawChecker<State> {
   readonly #model: OwnModel<State>;
   readonly #calls: readonly Call[];
   readonly #statesMax: number;
@@ -82,52 +82,52 @@ class Trial<State> {
     const { functions, initial } = this.#model;
     for (const f of functions) {
       if (this.#calls.some((call) => call.f === f)) continue;
-      this.#tell('functions', `no sample call uses the function ${f}: add one to test it`);
+      this.#report('functions', `no sample call uses the function ${f}: add one to test it`);
     }
     for (const { f } of this.#calls) {
       if (!functions.includes(f))
-        this.#tell('functions', `${f} is not listed in the model's functions`);
+        this.#report('functions', `${f} is not listed in the model's functions`);
     }
     if ((this.#model.equal === undefined) !== (this.#model.hash === undefined)) {
-      this.#tell('hash', 'equal and hash must be defined together');
+      this.#report('hash', 'equal and hash must be defined together');
     }
-    this.#states.set(valueText(initial), initial);
+    this.#states.set(serializeValue(initial), initial);
     // Map iteration also visits the entries that are added during the loop.
     for (const state of this.#states.values()) {
-      this.#texts(state);
-      for (const call of this.#calls) this.#try(state, call);
+      this.#checkStrings(state);
+      for (const call of this.#calls) this.#checkCall(state, call);
     }
     this.#compareStates();
-    this.#tryOrders();
+    this.#checkCommutativity();
     return this.#problems;
   }
 
   /** Checks the laws that concern a single call in a single state. */
-  #try(state: State, call: Call): void {
-    const before = valueText(state);
+  #checkCall(state: State, call: Call): void {
+    const before = serializeValue(state);
     const input = canonicalJson(call.input);
     const outcomes = this.#outcomes(state, call);
     if (outcomes === undefined) return;
-    const where = `${textOf(call)} in state ${before}`;
-    if (valueText(state) !== before) {
-      this.#tell('pure', `${where} mutates the state to ${valueText(state)}`);
+    const where = `${formatCall(call)} in state ${before}`;
+    if (serializeValue(state) !== before) {
+      this.#report('pure', `${where} mutates the state to ${serializeValue(state)}`);
       return;
     }
     if (canonicalJson(call.input) !== input) {
-      this.#tell('pure', `${where} mutates its input`);
+      this.#report('pure', `${where} mutates its input`);
       return;
     }
     const again = this.#outcomes(state, call);
-    if (again !== undefined && resultOf(again) !== resultOf(outcomes)) {
-      this.#tell(
+    if (again !== undefined && formatOutcomes(again) !== formatOutcomes(outcomes)) {
+      this.#report(
         'repeatable',
-        `${where} first returns ${resultOf(outcomes)}, and then ${resultOf(again)}`,
+        `${where} first returns ${formatOutcomes(outcomes)}, and then ${formatOutcomes(again)}`,
       );
     }
     for (const { state: next } of outcomes) {
-      const text = valueText(next);
+      const text = serializeValue(next);
       if (this.#model.isReadOnly?.(call) === true && text !== before) {
-        this.#tell(
+        this.#report(
           'read-only',
           `${where} changes the state to ${text}, although isReadOnly returns true`,
         );
@@ -139,28 +139,31 @@ class Trial<State> {
   }
 
   #outcomes(state: State, call: Call): readonly Outcome<State>[] | undefined {
-    const where = `${textOf(call)} in state ${valueText(state)}`;
+    const where = `${formatCall(call)} in state ${serializeValue(state)}`;
     try {
-      const told = this.#model.step(state, call);
-      const wrong = wrongOutcomes(told, this.#model.isNondeterministic !== true);
-      if (wrong === undefined) return told;
-      this.#tell('step', `${where} ${wrong}`);
+      const outcomes = this.#model.step(state, call);
+      const wrong = validateOutcomes(outcomes, this.#model.isNondeterministic !== true);
+      if (wrong === undefined) return outcomes;
+      this.#report('step', `${where} ${wrong}`);
     } catch (cause) {
-      this.#tell('step', `${where} throws ${String(cause)}`);
+      this.#report('step', `${where} throws ${String(cause)}`);
     }
     return undefined;
   }
 
-  #texts(state: State): void {
+  #checkStrings(state: State): void {
     const model = this.#model;
     const described: unknown = model.describe === undefined ? '' : model.describe(state);
     if (typeof described !== 'string') {
-      this.#tell('texts', `describe returns ${valueText(described)}, expected a string`);
+      this.#report('texts', `describe returns ${serializeValue(described)}, expected a string`);
     }
     for (const call of this.#calls) {
       const key: unknown = model.keyOf === undefined ? '' : model.keyOf(call);
       if (typeof key === 'string') continue;
-      this.#tell('texts', `keyOf returns ${valueText(key)} for ${textOf(call)}, expected a string`);
+      this.#report(
+        'texts',
+        `keyOf returns ${serializeValue(key)} for ${formatCall(call)}, expected a string`,
+      );
     }
   }
 
@@ -171,56 +174,62 @@ class Trial<State> {
     const states = [...this.#states];
     for (const [text, state] of states) {
       if (!model.equal(state, state)) {
-        this.#tell('equal', `state ${text} is not equal to itself`);
+        this.#report('equal', `state ${text} is not equal to itself`);
       }
       for (const [otherText, other] of states) {
         const isEqual = model.equal(state, other);
         if (isEqual !== model.equal(other, state)) {
-          this.#tell('equal', `equal is not symmetric for ${text} and ${otherText}`);
+          this.#report('equal', `equal is not symmetric for ${text} and ${otherText}`);
         }
         if (!isEqual) continue;
         const hashes = [model.hash(state), model.hash(other)];
         if (hashes[0] !== hashes[1]) {
-          this.#tell(
+          this.#report(
             'hash',
             `${text} and ${otherText} are equal, but hash gives ${hashes.join(' and ')}`,
           );
         }
-        if (text < otherText) this.#tellApart([text, state], [otherText, other]);
+        if (text < otherText) this.#compareBehaviour([text, state], [otherText, other]);
       }
     }
   }
 
   /** Checks that two equal states return the same results. */
-  #tellApart(
+  #compareBehaviour(
     [text, state]: readonly [string, State],
     [otherText, other]: readonly [string, State],
   ) {
     for (const call of this.#calls) {
       const [a, b] = [this.#outcomes(state, call), this.#outcomes(other, call)];
       if (a === undefined || b === undefined) continue;
-      if (answersOf(a) === answersOf(b)) continue;
-      this.#tell(
+      if (formatOutputs(a) === formatOutputs(b)) continue;
+      this.#report(
         'equal',
-        `${text} and ${otherText} are equal, but ${textOf(call)} returns ${answersOf(a)} in ` +
-          `the first and ${answersOf(b)} in the second`,
+        `${text} and ${otherText} are equal, but ${formatCall(call)} returns ${formatOutputs(a)} in ` +
+          `the first and ${formatOutputs(b)} in the second`,
       );
     }
   }
 
-  #tryOrders(): void {
+  #checkCommutativity(): void {
     const model = this.#model;
     if (model.commutes === undefined) return;
     for (const a of this.#calls) {
       for (const b of this.#calls) {
         if (!model.commutes(a, b)) continue;
         if (!model.commutes(b, a)) {
-          this.#tell('commutes', `commutes is not symmetric for ${textOf(a)} and ${textOf(b)}`);
+          this.#report(
+            'commutes',
+            `commutes is not symmetric for ${formatCall(a)} and ${formatCall(b)}`,
+          );
         }
         for (const [text, state] of this.#states) {
           const [one, other] = [this.#after(state, a, b, false), this.#after(state, b, a, true)];
           if (one === other) continue;
-          this.#tell('commutes', `${textOf(a)} and ${textOf(b)} do not commute in state ${text}`);
+          this.#report(
+            'commutes',
+            `${formatCall(a)} and ${formatCall(b)} do not commute in state ${text}`,
+          );
         }
       }
     }
@@ -230,41 +239,43 @@ class Trial<State> {
   #after(state: State, first: Call, second: Call, isSwapped: boolean): string {
     const all = (this.#outcomes(state, first) ?? []).flatMap((one) =>
       (this.#outcomes(one.state, second) ?? []).map((two) => {
-        const answers = [answerOf(one), answerOf(two)];
-        return `${(isSwapped ? answers.toReversed() : answers).join()} ${valueText(two.state)}`;
+        const answers = [formatOutput(one), formatOutput(two)];
+        return `${(isSwapped ? answers.toReversed() : answers).join()} ${serializeValue(two.state)}`;
       }),
     );
     return [...new Set(all)].toSorted().join(' or ');
   }
 
-  #tell(law: ModelLaw, message: string): void {
+  #report(law: ModelLaw, message: string): void {
     const known = this.#problems.filter((problem) => problem.law === law);
     if (known.length < PROBLEMS_MAX) this.#problems.push({ law, message });
   }
 }
 
-function textOf({ f, input }: Call): string {
+function formatCall({ f, input }: Call): string {
   return input === null ? f : `${f} ${canonicalJson(input)}`;
 }
 
-function answerOf({ output, applied = true }: Outcome<unknown>): string {
+function formatOutput({ output, applied = true }: Outcome<unknown>): string {
   // Predicates can only be compared by their results on sample values.
-  const said =
+  const text =
     typeof output === 'function'
-      ? PROBES.map((probe) => (output(probe) ? 'y' : 'n')).join('')
+      ? SAMPLE_OUTPUTS.map((probe) => (output(probe) ? 'y' : 'n')).join('')
       : output === undefined
         ? 'anything'
         : canonicalJson(output);
-  return applied ? said : `${said} (not applied)`;
+  return applied ? text : `${text} (not applied)`;
 }
 
-const PROBES: readonly Json[] = [null, true, false, 0, 1, 2, -1, '', 'a', [], {}];
+const SAMPLE_OUTPUTS: readonly Json[] = [null, true, false, 0, 1, 2, -1, '', 'a', [], {}];
 
-function answersOf(outcomes: readonly Outcome<unknown>[]): string {
-  return [...new Set(outcomes.map(answerOf))].toSorted().join(' or ');
+function formatOutputs(outcomes: readonly Outcome<unknown>[]): string {
+  return [...new Set(outcomes.map(formatOutput))].toSorted().join(' or ');
 }
 
-function resultOf(outcomes: readonly Outcome<unknown>[]): string {
-  const results = outcomes.map((outcome) => `${answerOf(outcome)} and ${valueText(outcome.state)}`);
+function formatOutcomes(outcomes: readonly Outcome<unknown>[]): string {
+  const results = outcomes.map(
+    (outcome) => `${formatOutput(outcome)} and ${serializeValue(outcome.state)}`,
+  );
   return results.toSorted().join(' or ') || 'nothing';
 }

@@ -1,9 +1,9 @@
-import { counterBeginnings } from '../initial-state/counters.ts';
+import { counterInitialStates } from '../initial-state/counters.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
-import { malformedObservation, show, unknownFunction } from './register.ts';
-import { describeCall } from './wording.ts';
-import { word } from './words.ts';
+import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { describeCall } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
 const FUNCTIONS = ['add', 'incr', 'read'] as const;
 
@@ -23,17 +23,17 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
     about,
     functions: FUNCTIONS,
     words: [
-      word('add', 5, 5, 'integers'),
-      word('incr', 5, 12, 'adds and returns the new sum'),
-      word('read', null, 12, 'the sum'),
+      exampleOperation('add', 5, 5, 'integers'),
+      exampleOperation('incr', 5, 12, 'adds and returns the new sum'),
+      exampleOperation('read', null, 12, 'the sum'),
     ],
     structure: name,
     initial: 0,
-    begins: counterBeginnings(isGrowing),
+    begins: counterInitialStates(isGrowing),
     malformed(operation) {
       const { f, input, output, outcome } = operation;
       if (f !== 'add' && f !== 'incr' && f !== 'read') {
-        return unknownFunction(name, FUNCTIONS, operation);
+        return unknownFunctionMessage(name, FUNCTIONS, operation);
       }
       if (f !== 'read') {
         if (!Number.isSafeInteger(input)) {
@@ -46,12 +46,12 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
       if (f !== 'add' && outcome === 'ok' && !Number.isSafeInteger(output)) {
         return `${f} returned ${show(output)}, expected an integer`;
       }
-      return f === 'read' ? undefined : malformedObservation(operation);
+      return f === 'read' ? undefined : validateUnconditional(operation);
     },
     step(state, { f, input, output, outcome }) {
       const sum = f === 'read' ? state : Number(state) + Number(input);
-      const isTold = f === 'read' || (f === 'incr' && outcome === 'ok');
-      return !isTold || (outcome === 'ok' && Number(output) === sum) ? sum : REJECTED;
+      const hasResult = f === 'read' || (f === 'incr' && outcome === 'ok');
+      return !hasResult || (outcome === 'ok' && Number(output) === sum) ? sum : REJECTED;
     },
     isReadOnly: ({ f, input }) => f === 'read' || input === 0,
     effectKey({ f, input, output, outcome }) {

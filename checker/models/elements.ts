@@ -1,16 +1,16 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray } from '../history/json.ts';
-import { malformedObservation, show } from './register.ts';
+import { validateUnconditional, show } from './register.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 /** Validates an insertion. Null means "empty" and is therefore not a valid element. */
-export function malformedElement(operation: Operation): string | undefined {
+export function validateInsertion(operation: Operation): string | undefined {
   if (operation.input === null) return `${operation.f} of null, which is not a valid element`;
-  return malformedObservation(operation);
+  return validateUnconditional(operation);
 }
 
 /** Validates a read of all elements. Null is allowed for an object that does not exist yet. */
-export function malformedElements(operation: Operation): string | undefined {
+export function validateCollectionRead(operation: Operation): string | undefined {
   const { f, outcome, output } = operation;
   if (outcome === 'info' || output === null || isArray(output)) return undefined;
   return `${f} returned ${show(output)}, expected an array`;
@@ -22,12 +22,12 @@ export function elementsOf(operation: Operation): readonly Json[] {
 }
 
 /** Returns the elements in a collection's state. */
-export function inside(state: Json): readonly Json[] {
+export function stateElements(state: Json): readonly Json[] {
   return isArray(state) ? state : [];
 }
 
 /** Returns the lower bound of an element in an array that is sorted by canonical JSON. */
-export function placeOf(sorted: readonly Json[], element: Json): number {
+export function lowerBoundByJson(sorted: readonly Json[], element: Json): number {
   const text = canonicalJson(element);
   return lowerBound(sorted, (other) => canonicalJson(other) < text);
 }
@@ -42,23 +42,23 @@ export function sortElements(elements: readonly Json[]): readonly Json[] {
 
 /** A multiset of JSON values. Primitives are keyed directly, other values by canonical JSON. */
 export class Tally {
-  readonly #plain = new Map<Json, number>();
+  readonly #primitive = new Map<Json, number>();
   readonly #composite = new Map<string, number>();
 
   get(element: Json): number {
-    if (typeof element !== 'object') return this.#plain.get(element) ?? 0;
+    if (typeof element !== 'object') return this.#primitive.get(element) ?? 0;
     return this.#composite.get(canonicalJson(element)) ?? 0;
   }
 
   /** A count of 0 removes the element. */
   set(element: Json, count: number): void {
     if (typeof element === 'object') change(this.#composite, canonicalJson(element), count);
-    else change(this.#plain, element, count);
+    else change(this.#primitive, element, count);
   }
 
   /** Yields each element with its count, in no particular order. */
   *entries(): Generator<readonly [Json, number]> {
-    yield* this.#plain;
+    yield* this.#primitive;
     for (const [text, count] of this.#composite) yield [JSON.parse(text) as Json, count];
   }
 }

@@ -10,8 +10,8 @@ import {
 } from '../history/json.ts';
 import type { Model } from './model.ts';
 import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
-import { show, unknownFunction } from './register.ts';
-import { word } from './words.ts';
+import { show, unknownFunctionMessage } from './register.ts';
+import { exampleOperation } from './example-operation.ts';
 
 /** A key's value, modification revision, version and lease. */
 type Entry = readonly [value: Json, modified: number, version: number, lease: Json];
@@ -34,38 +34,39 @@ interface Store {
  *
  * A response may omit fields, but the fields that it has must be correct.
  */
-const own: OwnModel<Store> = {
+const etcdDefinition: OwnModel<Store> = {
   name: 'etcd',
   about: "etcd's whole key-value store, with revisions, transactions and leases",
   functions: ['range', 'txn', 'grant', 'revoke'],
   initial: { revision: 1, keys: {}, leases: [] },
-  step: (store, call) => [outcomeOf(store, call)],
-  isReadOnly: ({ f, input }) => f === 'range' || (f === 'txn' && !changes(input)),
+  step: (store, call) => [applyRequest(store, call)],
+  isReadOnly: ({ f, input }) => f === 'range' || (f === 'txn' && !hasWrites(input)),
   describe: ({ revision, keys }) =>
     `revision ${revision} with ${Object.keys(keys).length} ${Object.keys(keys).length === 1 ? 'key' : 'keys'}`,
 };
 
-const WORDS = [
-  word(
+const EXAMPLES = [
+  exampleOperation(
     'range',
     { start: 'x', end: null, limit: 0 },
     { revision: 5, count: 1, kvs: [{ key: 'x', value: '3', mod: 4 }] },
     'one key, or the keys from start up to but excluding end',
   ),
-  word(
+  exampleOperation(
     'txn',
     { if: [{ key: 'x', mod: 4 }], do: [{ put: { key: 'x', value: '4' } }], else: [] },
     { revision: 6, failure: false, results: [{}] },
     'mod 0: the key is absent; do and else hold {get}, {put} and {delete}',
   ),
-  word('grant', 7, { revision: 6 }, 'creates a lease, which {put} may reference'),
-  word('revoke', 7, { revision: 6 }, 'deletes the lease and its keys'),
+  exampleOperation('grant', 7, { revision: 6 }, 'creates a lease, which {put} may reference'),
+  exampleOperation('revoke', 7, { revision: 6 }, 'deletes the lease and its keys'),
 ];
 
-export const etcd: Model = { ...modelOf(own), malformed, words: WORDS };
+export const etcd: Model = { ...modelOf(etcdDefinition), malformed, words: EXAMPLES };
 
 function malformed({ f, input }: Operation): string | undefined {
-  if (!own.functions.includes(f)) return unknownFunction('etcd', own.functions, { f });
+  if (!etcdDefinition.functions.includes(f))
+    return unknownFunctionMessage('etcd', etcdDefinition.functions, { f });
   const { start, do: done, else: otherwise } = fieldsOf(input);
   if (f === 'range' && typeof start !== 'string') {
     return `range has value ${show(input)}, expected {start, end, limit}`;
@@ -76,48 +77,51 @@ function malformed({ f, input }: Operation): string | undefined {
     : undefined;
 }
 
-function outcomeOf(store: Store, { f, input }: Call): Outcome<Store> {
+function applyRequest(store: Store, { f, input }: Call): Outcome<Store> {
   const { revision, leases } = store;
   switch (f) {
     case 'range':
-      return { state: store, output: tells({ revision, ...found(store, fieldsOf(input)) }) };
+      return {
+        state: store,
+        output: matchesResponse({ revision, ...readRange(store, fieldsOf(input)) }),
+      };
     case 'txn':
       return transaction(store, fieldsOf(input));
     case 'grant': {
       const others = leases.filter((lease) => !sameJson(lease, input));
       return {
-        state: { ...store, leases: [...others, input].toSorted(byText) },
-        output: tells({ revision }),
+        state: { ...store, leases: [...others, input].toSorted(compareJson) },
+        output: matchesResponse({ revision }),
       };
     }
     default: {
-      const kept = Object.entries(store.keys).filter(
+      const remaining = Object.entries(store.keys).filter(
         ([, [, , , lease]]) => !sameJson(lease, input),
       );
-      const isSame = kept.length === Object.keys(store.keys).length;
+      const isSame = remaining.length === Object.keys(store.keys).length;
       const state: Store = {
         revision: revision + (isSame ? 0 : 1),
-        keys: Object.fromEntries(kept),
+        keys: Object.fromEntries(remaining),
         leases: leases.filter((lease) => !sameJson(lease, input)),
       };
-      return { state, output: tells({ revision: state.revision }) };
+      return { state, output: matchesResponse({ revision: state.revision }) };
     }
   }
 }
 
-function byText(a: Json, b: Json): number {
+function compareJson(a: Json, b: Json): number {
   return canonicalJson(a) < canonicalJson(b) ? -1 : 1;
 }
 
 function transaction(store: Store, input: Fields): Outcome<Store> {
-  const failure = !listOf(input['if']).every((each) => holds(store, fieldsOf(each)));
+  const failure = !listOf(input['if']).every((each) => conditionHolds(store, fieldsOf(each)));
   const keys: Record<string, Entry> = { ...store.keys };
   let revision = store.revision;
   const results = listOf(input[failure ? 'else' : 'do']).map((each): Json => {
     const { get, put, delete: gone } = fieldsOf(each);
-    if (get !== undefined) return found({ ...store, keys }, fieldsOf(get));
+    if (get !== undefined) return readRange({ ...store, keys }, fieldsOf(get));
     if (gone !== undefined) {
-      const names = namesIn(keys, typeof gone === 'string' ? { start: gone } : fieldsOf(gone));
+      const names = keysInRange(keys, typeof gone === 'string' ? { start: gone } : fieldsOf(gone));
       for (const name of names) delete keys[name];
       if (names.length > 0) revision = store.revision + 1;
       return { deleted: names.length };
@@ -131,17 +135,17 @@ function transaction(store: Store, input: Fields): Outcome<Store> {
     return {};
   });
   const state = revision === store.revision ? store : { ...store, revision, keys };
-  return { state, output: tells({ revision, failure, results }) };
+  return { state, output: matchesResponse({ revision, failure, results }) };
 }
 
-function holds({ keys }: Store, { key, mod, version, value }: Fields): boolean {
+function conditionHolds({ keys }: Store, { key, mod, version, value }: Fields): boolean {
   const [held, modified, written] = keys[textOf(key)] ?? [null, 0, 0];
   if (value !== undefined) return sameJson(held, value);
   return version === undefined ? modified === mod : written === version;
 }
 
 /** Returns the keys in a range, sorted. */
-function namesIn(keys: Store['keys'], { start, end = null }: Fields): readonly string[] {
+function keysInRange(keys: Store['keys'], { start, end = null }: Fields): readonly string[] {
   const [from, to] = [textOf(start), textOf(end)];
   if (end === null) return Object.hasOwn(keys, from) ? [from] : [];
   return Object.keys(keys)
@@ -149,9 +153,9 @@ function namesIn(keys: Store['keys'], { start, end = null }: Fields): readonly s
     .toSorted();
 }
 
-function found({ keys }: Store, range: Fields): Fields {
+function readRange({ keys }: Store, range: Fields): Fields {
   const { limit = 0, only } = range;
-  const names = namesIn(keys, range);
+  const names = keysInRange(keys, range);
   const shown = limit === 0 ? names : names.slice(0, Number(limit));
   const kvs = shown.map((key): Json => {
     const [value = null, mod = 0, version = 0] = keys[key] ?? [];
@@ -161,24 +165,24 @@ function found({ keys }: Store, range: Fields): Fields {
 }
 
 /** Returns a predicate that accepts the expected response or any subset of its fields. */
-function tells(expected: Json): (told: Json) => boolean {
-  return (told) => agrees(expected, told);
+function matchesResponse(expected: Json): (actual: Json) => boolean {
+  return (actual) => isSubsetOf(expected, actual);
 }
 
-function agrees(expected: Json | undefined, told: Json): boolean {
+function isSubsetOf(expected: Json | undefined, actual: Json): boolean {
   if (expected === undefined) return false;
-  if (isArray(told)) {
+  if (isArray(actual)) {
     return (
       isArray(expected) &&
-      told.length === expected.length &&
-      told.every((each, i) => agrees(expected[i], each))
+      actual.length === expected.length &&
+      actual.every((each, i) => isSubsetOf(expected[i], each))
     );
   }
-  if (told === null || typeof told !== 'object') return sameJson(expected, told);
-  return Object.entries(told).every(([name, its]) => agrees(fieldsOf(expected)[name], its));
+  if (actual === null || typeof actual !== 'object') return sameJson(expected, actual);
+  return Object.entries(actual).every(([name, its]) => isSubsetOf(fieldsOf(expected)[name], its));
 }
 
-function changes(input: Json): boolean {
+function hasWrites(input: Json): boolean {
   const { do: done, else: otherwise } = fieldsOf(input);
   return [...listOf(done), ...listOf(otherwise)].some(
     (each) => fieldsOf(each)['get'] === undefined,

@@ -1,24 +1,24 @@
-import { kvBeginnings } from '../initial-state/registers.ts';
+import { kvInitialStates } from '../initial-state/registers.ts';
 import { canonicalJson } from '../history/json.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
 import {
-  CAS,
+  CAS_EXAMPLES,
   casOverwrite,
   casPair,
   describe,
   explainOverwrite,
   isObservation,
-  malformedCas,
-  malformedObservation,
-  malformedWrite,
+  validateCas,
+  validateUnconditional,
+  validateWrite,
   overwriteKey,
   show,
   showState,
   stepOverwrite,
-  unknownFunction,
+  unknownFunctionMessage,
 } from './register.ts';
-import { refused, word } from './words.ts';
+import { unappliedExample, exampleOperation } from './example-operation.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 const FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
@@ -33,30 +33,30 @@ export const kv: Model = {
   about: 'one key of a key-value store: get, put, delete, compare-and-set and string append',
   functions: FUNCTIONS,
   words: [
-    word('get', null, 3, 'null: the key is absent'),
-    word('put', 3, 3, 'never null'),
-    word('delete', null, null, ''),
-    refused('delete', null, 'the key was absent'),
-    ...CAS,
-    word('append', 'a', 'a', 'appends to a string; absent counts as empty'),
+    exampleOperation('get', null, 3, 'null: the key is absent'),
+    exampleOperation('put', 3, 3, 'never null'),
+    exampleOperation('delete', null, null, ''),
+    unappliedExample('delete', null, 'the key was absent'),
+    ...CAS_EXAMPLES,
+    exampleOperation('append', 'a', 'a', 'appends to a string; absent counts as empty'),
   ],
   initial: null,
-  begins: kvBeginnings(overwrite),
+  begins: kvInitialStates(overwrite),
   malformed(operation) {
     switch (operation.f) {
       case 'get':
       case 'delete':
         return undefined;
       case 'put':
-        return malformedWrite(operation);
+        return validateWrite(operation);
       case 'cas':
-        return malformedCas(operation);
+        return validateCas(operation);
       case 'append':
         return typeof operation.input === 'string'
-          ? malformedObservation(operation)
+          ? validateUnconditional(operation)
           : `append has value ${show(operation.input)}, expected a string`;
       default:
-        return unknownFunction('kv', FUNCTIONS, operation);
+        return unknownFunctionMessage('kv', FUNCTIONS, operation);
     }
   },
   step(state, operation) {
@@ -113,14 +113,14 @@ function folding(operations: readonly Operation[]): ((state: Json) => Json) | un
     if (typeof value === 'string') expected.push(value);
   }
   expected.sort();
-  const beginsAny = (text: string): boolean => {
+  const isPrefixOfAny = (text: string): boolean => {
     // Strings with this prefix are adjacent in sorted order, starting at its lower bound.
     return expected[lowerBound(expected, (other) => other < text)]?.startsWith(text) ?? false;
   };
   let code = 0;
-  while (beginsAny(String.fromCodePoint(code))) code++;
+  while (isPrefixOfAny(String.fromCodePoint(code))) code++;
   const other = String.fromCodePoint(code);
-  return (state) => (typeof state !== 'string' || beginsAny(state) ? state : other);
+  return (state) => (typeof state !== 'string' || isPrefixOfAny(state) ? state : other);
 }
 
 function isEmpty(state: Json): boolean {

@@ -6,14 +6,14 @@ import {
   describe,
   explainOverwrite,
   isObservation,
-  malformedCas,
+  validateCas,
   overwriteKey,
   show,
   showState,
   stepOverwrite,
-  unknownFunction,
+  unknownFunctionMessage,
 } from './register.ts';
-import { refused, word } from './words.ts';
+import { unappliedExample, exampleOperation } from './example-operation.ts';
 
 const FUNCTIONS = ['read', 'cas'] as const;
 
@@ -28,9 +28,9 @@ export const laggingRegister: Model = {
   allows: 'old reads',
   functions: FUNCTIONS,
   words: [
-    word('read', null, 3, 'the current or any earlier value'),
-    word('cas', [3, 4], [3, 4], 'increments by one, starting from null to 1'),
-    refused('cas', [3, 4], 'observed that the value is not 3'),
+    exampleOperation('read', null, 3, 'the current or any earlier value'),
+    exampleOperation('cas', [3, 4], [3, 4], 'increments by one, starting from null to 1'),
+    unappliedExample('cas', [3, 4], 'observed that the value is not 3'),
   ],
   initial: null,
   malformed(operation) {
@@ -41,8 +41,8 @@ export const laggingRegister: Model = {
         ? undefined
         : `read returned ${show(output)}, expected an integer or null`;
     }
-    if (f !== 'cas') return unknownFunction('lagging-register', FUNCTIONS, operation);
-    const malformed = malformedCas(operation);
+    if (f !== 'cas') return unknownFunctionMessage('lagging-register', FUNCTIONS, operation);
+    const malformed = validateCas(operation);
     if (malformed !== undefined) return malformed;
     const [from, to] = casPair(input) ?? [null, null];
     return Number.isSafeInteger(to) && to === Number(from) + 1

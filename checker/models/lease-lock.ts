@@ -1,9 +1,9 @@
 import type { Json } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { show, unknownFunction } from './register.ts';
-import { describeCall } from './wording.ts';
-import { refused, word } from './words.ts';
+import { show, unknownFunctionMessage } from './register.ts';
+import { describeCall } from './describe.ts';
+import { unappliedExample, exampleOperation } from './example-operation.ts';
 
 const FUNCTIONS = ['acquire', 'renew', 'release'] as const;
 
@@ -28,17 +28,17 @@ export const leaseLock: Model = {
   about: 'an expiring lock with fencing tokens, renewed and released by token',
   functions: FUNCTIONS,
   words: [
-    word(
+    exampleOperation(
       'acquire',
       5,
       7,
       'a lease of 5 (null: no expiry); returns a token greater than all earlier ones',
     ),
-    refused('acquire', 5, 'the lock was held'),
-    word('renew', [7, 5], [7, 5], 'extends the lease of token 7 by 5 from now'),
-    refused('renew', [7, 5], 'the token no longer held the lock'),
-    word('release', 7, 7, 'takes the token'),
-    refused('release', 7, 'the token no longer held the lock'),
+    unappliedExample('acquire', 5, 'the lock was held'),
+    exampleOperation('renew', [7, 5], [7, 5], 'extends the lease of token 7 by 5 from now'),
+    unappliedExample('renew', [7, 5], 'the token no longer held the lock'),
+    exampleOperation('release', 7, 7, 'takes the token'),
+    unappliedExample('release', 7, 'the token no longer held the lock'),
   ],
   initial: [null, -1],
   malformed(operation) {
@@ -49,7 +49,7 @@ export const leaseLock: Model = {
         : `acquire returned ${show(output)}, expected a non-negative integer token`;
     }
     if (f !== 'renew' && f !== 'release')
-      return unknownFunction('lease-lock', FUNCTIONS, operation);
+      return unknownFunctionMessage('lease-lock', FUNCTIONS, operation);
     if (f === 'renew' && (!isArray(input) || input.length !== 2)) {
       return `renew has value ${show(input)}, expected [token, time]`;
     }
@@ -58,7 +58,7 @@ export const leaseLock: Model = {
       : `${f} has value ${show(input)}, expected a non-negative integer token`;
   },
   step(state, operation) {
-    const { holder, last } = lockOf(state);
+    const { holder, last } = parseLockState(state);
     const { f, input, output, outcome, applied } = operation;
     if (f === 'acquire') {
       if (!applied) return holder === undefined ? REJECTED : state;
@@ -76,7 +76,7 @@ export const leaseLock: Model = {
     if (holder === undefined) return REJECTED;
     const isHolder = holder.token === undefined ? named > last : holder.token === named;
     if (!isHolder) return REJECTED;
-    return f === 'release' ? [null, named] : [[named, timeOf(input) !== null], named];
+    return f === 'release' ? [null, named] : [[named, leaseDurationOf(input) !== null], named];
   },
   // A renewal may reveal an unknown token, and a rejected renewal or release an expiry.
   isReadOnly: ({ f, applied }) => f === 'acquire' && !applied,
@@ -88,7 +88,7 @@ export const leaseLock: Model = {
     }
     const token = Number(tokenOf(input));
     if (!applied) return `${token} refused`;
-    return `${f} ${token}${f === 'renew' && timeOf(input) !== null ? ' for a time' : ''}`;
+    return `${f} ${token}${f === 'renew' && leaseDurationOf(input) !== null ? ' for a time' : ''}`;
   },
   describe(operation) {
     const { f, outcome, applied, output } = operation;
@@ -96,12 +96,12 @@ export const leaseLock: Model = {
     return describeCall(operation, f === 'acquire' ? `token ${show(output)}` : undefined);
   },
   describeState(state) {
-    const { holder, last } = lockOf(state);
+    const { holder, last } = parseLockState(state);
     const tokens = last < 0 ? 'no token issued' : `last token ${last}`;
     return `the lock ${describeHolder(holder)}, ${tokens}`;
   },
   explainRejection(state, { f, input, output, applied }) {
-    const { holder, last } = lockOf(state);
+    const { holder, last } = parseLockState(state);
     const isHeld = `the lock is ${describeHolder(holder)}`;
     if (!applied) return `it was refused, but ${isHeld}`;
     if (f !== 'acquire') return `it used token ${show(tokenOf(input))}, but ${isHeld}`;
@@ -115,7 +115,7 @@ function tokenOf(input: Json): Json {
   return isArray(input) ? (input[0] ?? null) : input;
 }
 
-function timeOf(input: Json): Json {
+function leaseDurationOf(input: Json): Json {
   return isArray(input) ? (input[1] ?? null) : null;
 }
 
@@ -129,13 +129,16 @@ function isToken(value: Json): boolean {
   return Number.isSafeInteger(value) && Number(value) >= 0;
 }
 
-function lockOf(state: Json): { readonly holder: Holder | undefined; readonly last: number } {
+function parseLockState(state: Json): {
+  readonly holder: Holder | undefined;
+  readonly last: number;
+} {
   if (!isArray(state)) return { holder: undefined, last: -1 };
   const [held, last] = state;
-  return { holder: holderOf(held ?? null), last: Number(last) };
+  return { holder: parseHolder(held ?? null), last: Number(last) };
 }
 
-function holderOf(held: Json): Holder | undefined {
+function parseHolder(held: Json): Holder | undefined {
   if (!isArray(held)) return undefined;
   const [token, mayExpire] = held;
   return { token: typeof token === 'number' ? token : undefined, mayExpire: mayExpire === true };

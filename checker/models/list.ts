@@ -1,11 +1,16 @@
-import { listBeginnings } from '../initial-state/collections.ts';
+import { listInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
-import { elementsOf, inside, malformedElement, malformedElements } from './elements.ts';
+import {
+  elementsOf,
+  stateElements,
+  validateInsertion,
+  validateCollectionRead,
+} from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { show, unknownFunction } from './register.ts';
-import { counted, describeCall, showElements } from './wording.ts';
-import { word } from './words.ts';
+import { show, unknownFunctionMessage } from './register.ts';
+import { counted, describeCall, showElements } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
 const FUNCTIONS = ['append', 'read', 'watch'] as const;
 
@@ -18,20 +23,20 @@ export const appendList: Model = {
   about: 'an append-only list; a read returns all elements in order',
   functions: FUNCTIONS,
   words: [
-    word('append', 'a', 'a', ''),
-    word('read', null, ['a', 'b'], 'in order'),
-    word('watch', null, ['a', 'b'], 'the list as assembled from change notifications'),
+    exampleOperation('append', 'a', 'a', ''),
+    exampleOperation('read', null, ['a', 'b'], 'in order'),
+    exampleOperation('watch', null, ['a', 'b'], 'the list as assembled from change notifications'),
   ],
   structure: 'list',
   initial: [],
-  begins: listBeginnings,
+  begins: listInitialStates,
   malformed(operation) {
-    if (operation.f === 'append') return malformedElement(operation);
-    if (operation.f === 'read' || operation.f === 'watch') return malformedElements(operation);
-    return unknownFunction('append-list', FUNCTIONS, operation);
+    if (operation.f === 'append') return validateInsertion(operation);
+    if (operation.f === 'read' || operation.f === 'watch') return validateCollectionRead(operation);
+    return unknownFunctionMessage('append-list', FUNCTIONS, operation);
   },
   step(state, operation) {
-    const elements = inside(state);
+    const elements = stateElements(state);
     if (operation.f === 'append') return [...elements, operation.input];
     return operation.outcome === 'ok' && areSame(elements, elementsOf(operation))
       ? state
@@ -46,7 +51,7 @@ export const appendList: Model = {
   describeState: showElements,
   explainRejection(state, operation) {
     if (operation.outcome === 'info') return 'its result is unknown';
-    const elements = inside(state);
+    const elements = stateElements(state);
     const seen = elementsOf(operation);
     const at = seen.findIndex(
       (each, i) => i >= elements.length || !sameJson(each, elements[i] ?? null),

@@ -1,12 +1,19 @@
-import { fencedBeginnings, mutexBeginnings, reentrantBeginnings } from '../initial-state/locks.ts';
+import {
+  fencedInitialStates,
+  mutexInitialStates,
+  reentrantInitialStates,
+} from '../initial-state/locks.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { malformedObservation, show, unknownFunction } from './register.ts';
-import { describeCall } from './wording.ts';
-import { word } from './words.ts';
+import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { describeCall } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
-const WORDS = [word('acquire', null, null, ''), word('release', null, null, '')];
+const EXAMPLES = [
+  exampleOperation('acquire', null, null, ''),
+  exampleOperation('release', null, null, ''),
+];
 const FUNCTIONS = ['acquire', 'release'] as const;
 
 /**
@@ -17,11 +24,11 @@ export const mutex: Model = {
   name: 'mutex',
   about: 'a lock that any process may release',
   functions: FUNCTIONS,
-  words: WORDS,
+  words: EXAMPLES,
   structure: 'mutex',
   initial: false,
-  begins: mutexBeginnings,
-  malformed: (operation) => malformedLock('mutex', operation),
+  begins: mutexInitialStates,
+  malformed: (operation) => validateLockOperation('mutex', operation),
   step: (state, { f }) => (state === (f === 'release') ? !state : REJECTED),
   isReadOnly: () => false,
   effectKey: ({ f }) => f,
@@ -39,13 +46,13 @@ export const reentrantMutex: Model = {
   name: 'reentrant-mutex',
   about: 'a lock that its owning process may acquire again',
   functions: FUNCTIONS,
-  words: WORDS,
+  words: EXAMPLES,
   structure: 'reentrant-mutex',
   initial: null,
-  begins: reentrantBeginnings,
-  malformed: (operation) => malformedLock('reentrant-mutex', operation),
+  begins: reentrantInitialStates,
+  malformed: (operation) => validateLockOperation('reentrant-mutex', operation),
   step(state, { f, process }) {
-    const { owner, value: depth } = holdOf(state, 0);
+    const { owner, value: depth } = parseLockState(state, 0);
     if (f === 'acquire') {
       return owner === null || owner === process ? [process, depth + 1] : REJECTED;
     }
@@ -56,11 +63,11 @@ export const reentrantMutex: Model = {
   effectKey: ({ f, process }) => `${f} ${process}`,
   describe: (operation) => describeCall(operation),
   describeState(state) {
-    const { owner, value: depth } = holdOf(state, 0);
+    const { owner, value: depth } = parseLockState(state, 0);
     if (owner === null) return 'free';
     return `held by process ${owner}${depth === 1 ? '' : `, ${depth} times`}`;
   },
-  explainRejection: (state) => explainOwner(holdOf(state, 0).owner),
+  explainRejection: (state) => explainOwner(parseLockState(state, 0).owner),
 };
 
 /**
@@ -74,22 +81,22 @@ export const fencedLock: Model = {
   about: 'a lock whose acquire returns an increasing fencing token',
   functions: FUNCTIONS,
   words: [
-    word('acquire', null, 7, 'a token greater than all earlier ones'),
-    word('release', null, null, 'only by the owner'),
+    exampleOperation('acquire', null, 7, 'a token greater than all earlier ones'),
+    exampleOperation('release', null, null, 'only by the owner'),
   ],
   structure: 'fenced-lock',
   initial: [null, -1],
-  begins: fencedBeginnings,
+  begins: fencedInitialStates,
   malformed(operation) {
     const { f, outcome, output } = operation;
     const isToken = Number.isSafeInteger(output) && Number(output) >= 0;
     if (f === 'acquire' && outcome === 'ok' && !isToken) {
       return `acquire returned ${show(output)}, expected a non-negative integer token`;
     }
-    return malformedLock('fenced-lock', operation);
+    return validateLockOperation('fenced-lock', operation);
   },
   step(state, { f, process, outcome, output }) {
-    const { owner, value: last } = holdOf(state, -1);
+    const { owner, value: last } = parseLockState(state, -1);
     if (f === 'release') return owner === process ? [null, last] : REJECTED;
     if (owner !== null) return REJECTED;
     if (outcome === 'info') return [process, last];
@@ -106,25 +113,25 @@ export const fencedLock: Model = {
       operation.f === 'acquire' ? `token ${show(operation.output)}` : undefined,
     ),
   describeState(state) {
-    const { owner, value: last } = holdOf(state, -1);
+    const { owner, value: last } = parseLockState(state, -1);
     const tokens = last < 0 ? 'no token issued' : `last token ${last}`;
     return `${owner === null ? 'free' : `held by process ${owner}`}, ${tokens}`;
   },
   explainRejection(state, { f, output }) {
-    const { owner, value: last } = holdOf(state, -1);
+    const { owner, value: last } = parseLockState(state, -1);
     if (f === 'release' || owner !== null) return explainOwner(owner);
     return `it returned token ${show(output)}, but token ${last} had already been issued`;
   },
 };
 
-function malformedLock(name: string, operation: Operation): string | undefined {
+function validateLockOperation(name: string, operation: Operation): string | undefined {
   return operation.f === 'acquire' || operation.f === 'release'
-    ? malformedObservation(operation)
-    : unknownFunction(name, FUNCTIONS, operation);
+    ? validateUnconditional(operation)
+    : unknownFunctionMessage(name, FUNCTIONS, operation);
 }
 
 /** Parses a state [owner, number]. `otherwise` is the number for a null state. */
-function holdOf(
+function parseLockState(
   state: Json,
   otherwise: number,
 ): { readonly owner: number | null; readonly value: number } {

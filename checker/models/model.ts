@@ -1,6 +1,6 @@
-import type { Beginnings } from '../initial-state/beginning.ts';
+import type { Beginnings } from '../initial-state/setup.ts';
 import type { Json, Operation } from '../history/history.ts';
-import type { Word } from './words.ts';
+import type { Word } from './example-operation.ts';
 
 /** The result of `Model.step` if the operation is impossible in the given state. */
 export const REJECTED: unique symbol = Symbol('rejected');

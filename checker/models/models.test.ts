@@ -7,7 +7,7 @@ import { smallOptions } from '../testing/agreement.ts';
 import { simulate } from '../testing/simulate.ts';
 import { inferModel, MODELS } from './index.ts';
 import { REJECTED, type Model } from './model.ts';
-import { replayOf } from './replay.ts';
+import { createReplay } from './replay.ts';
 
 const named = (name: string): Model => defined(MODELS.get(name), 'a model');
 
@@ -140,8 +140,8 @@ describe('the built-in models', () => {
     expect(run('lease-lock', [...again, call('renew', [3, 5])])).toEqual({ rejected: 2 });
     expect(run('lease-lock', [...again, crashed('release', 3)])).toEqual({ rejected: 2 });
     // Once any client observes the expiry, the lock is free.
-    const told = [held, call('renew', [3, 5], 3, { applied: false })];
-    expect(run('lease-lock', [...told, call('release', 3)])).toEqual({ rejected: 2 });
+    const expired = [held, call('renew', [3, 5], 3, { applied: false })];
+    expect(run('lease-lock', [...expired, call('release', 3)])).toEqual({ rejected: 2 });
     const unknown = [held, crashed('acquire', 5), call('release', 3, 3, { applied: false })];
     expect(run('lease-lock', unknown)).toEqual([[null, true], 3]);
     expect(run('lease-lock', [...unknown, call('renew', [3, 5])])).toEqual({ rejected: 3 });
@@ -149,26 +149,26 @@ describe('the built-in models', () => {
   });
 
   test('a conditional transaction applies all of its steps if its comparisons hold, otherwise none', () => {
-    const asked = [
+    const requested = [
       ['if', 'x', null],
       ['write', 'x', 1],
       ['read', 'y', null],
     ] as const;
     const write = call('txn', [['write', 'y', 7]], [['write', 'y', 7]]);
-    const done = call('txn', asked, [...asked.slice(0, 2), ['read', 'y', 7]]);
-    const notDone = call('txn', asked, asked, { applied: false });
+    const done = call('txn', requested, [...requested.slice(0, 2), ['read', 'y', 7]]);
+    const notDone = call('txn', requested, requested, { applied: false });
     expect(run('txn-kv', [write, done])).toEqual([
       ['x', 1],
       ['y', 7],
     ]);
     expect(run('txn-kv', [notDone])).toEqual({ rejected: 0 });
     expect(run('txn-kv', [write, done, notDone])).toEqual(run('txn-kv', [write, done]));
-    expect(run('txn-kv', [write, done, crashed('txn', asked)])).toEqual({ rejected: 2 });
+    expect(run('txn-kv', [write, done, crashed('txn', requested)])).toEqual({ rejected: 2 });
     expect(run('txn-kv', [write, crashed('txn', [['delete', 'y', null]])])).toEqual([]);
   });
 
   test('a transaction reads its own writes, and a crashed transaction only writes', () => {
-    const asked = [
+    const requested = [
       ['read', 'x', null],
       ['write', 'x', 1],
       ['r', 'x', null],
@@ -178,14 +178,14 @@ describe('the built-in models', () => {
       ['write', 'x', 1],
       ['r', 'x', 1],
     ] as const;
-    expect(run('multi-register', [call('txn', asked, done)])).toEqual([['x', 1]]);
+    expect(run('multi-register', [call('txn', requested, done)])).toEqual([['x', 1]]);
     const wrong = [
       ['read', 'x', 2],
       ['write', 'x', 1],
       ['r', 'x', 1],
     ] as const;
-    expect(run('multi-register', [call('txn', asked, wrong)])).toEqual({ rejected: 0 });
-    expect(run('multi-register', [crashed('txn', asked)])).toEqual([['x', 1]]);
+    expect(run('multi-register', [call('txn', requested, wrong)])).toEqual({ rejected: 0 });
+    expect(run('multi-register', [crashed('txn', requested)])).toEqual([['x', 1]]);
     const keys = [
       ['w', 'b', 1],
       ['w', 1, 2],
@@ -296,7 +296,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
     const met = { rejected: 0, applied: 0 };
     fc.assert(
       fc.property(history, ({ operations }) => {
-        const object = replayOf(model);
+        const object = createReplay(model);
         let state = model.initial;
         for (const operation of operations) {
           const next = model.step(state, operation);
@@ -327,7 +327,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
             (each) => each !== operation && model.effectKey(each) === key,
           );
           pairs += same.length;
-          expect(wrongClaim(model, operation, same, states)).toBeUndefined();
+          expect(findInconsistency(model, operation, same, states)).toBeUndefined();
         }
         const wrong = states.flatMap((from) => states.filter((to) => !isAssigned(model, from, to)));
         expect(wrong).toEqual([]);
@@ -339,7 +339,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
 });
 
 /** @param same - other operations with the same `effectKey` */
-function wrongClaim(
+function findInconsistency(
   model: Model,
   operation: Operation,
   same: readonly Operation[],

@@ -1,14 +1,20 @@
-import { cellBeginnings, type CellDemand } from '../initial-state/cells.ts';
+import { cellInitialStates, type CellAccess } from '../initial-state/cells.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
-import { malformedObservation, ofKey, show, showState, unknownFunction } from './register.ts';
-import { describeCall } from './wording.ts';
-import { word } from './words.ts';
+import {
+  validateUnconditional,
+  formatKeySuffix,
+  show,
+  showState,
+  unknownFunctionMessage,
+} from './register.ts';
+import { describeCall } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
 /** One read or write within a transaction. */
-export interface Micro {
+export interface MicroOperation {
   readonly isWrite: boolean;
   readonly key: Json;
   readonly value: Json;
@@ -22,12 +28,12 @@ export interface Micro {
  *
  * The state is a list of [key, value], sorted by key.
  */
-export const multiRegister: Model = multiRegisterWith(true);
+export const multiRegister: Model = createMultiRegister(true);
 
 /** `multiRegister` for a history which shows that an absent register reads as null, never as 0. */
-export const strictMultiRegister: Model = multiRegisterWith(false);
+export const strictMultiRegister: Model = createMultiRegister(false);
 
-function multiRegisterWith(isZeroAbsent: boolean): Model {
+function createMultiRegister(isZeroAbsent: boolean): Model {
   /** Whether a read may return `value` if the register holds `found` (null if absent). */
   const fits = (found: Json, value: Json): boolean =>
     sameJson(found, value) || (isZeroAbsent && found === null && value === 0);
@@ -36,7 +42,7 @@ function multiRegisterWith(isZeroAbsent: boolean): Model {
     about: 'several registers, read and written by transactions',
     functions: ['txn'],
     words: [
-      word(
+      exampleOperation(
         'txn',
         [
           ['write', 'x', 3],
@@ -50,32 +56,32 @@ function multiRegisterWith(isZeroAbsent: boolean): Model {
       ),
     ],
     initial: [],
-    begins: cellBeginnings((operation) => demandsOf(operation, isZeroAbsent), false),
+    begins: cellInitialStates((operation) => cellAccesses(operation, isZeroAbsent), false),
     malformed,
     step(state, operation) {
       const isCertain = operation.outcome === 'ok';
       let registers = cellsOf(state);
-      for (const { isWrite, key, value } of microsOf(operation)) {
+      for (const { isWrite, key, value } of parseMicroOperations(operation)) {
         if (isWrite) registers = writeCell(registers, key, value);
         else if (isCertain && !fits(readCell(registers, key), value)) return REJECTED;
       }
       return registers;
     },
-    isReadOnly: (operation) => microsOf(operation).every(({ isWrite }) => !isWrite),
+    isReadOnly: (operation) => parseMicroOperations(operation).every(({ isWrite }) => !isWrite),
     effectKey(operation) {
-      const micros = microsOf(operation).filter(
+      const micros = parseMicroOperations(operation).filter(
         ({ isWrite }) => isWrite || operation.outcome === 'ok',
       );
       return canonicalJson(micros.map(({ isWrite, key, value }) => [isWrite, key, value]));
     },
     describe(operation) {
       if (operation.outcome === 'info') return describeCall(operation);
-      return `txn${ofKey(operation)} ${show(operation.output)}`;
+      return `txn${formatKeySuffix(operation)} ${show(operation.output)}`;
     },
     describeState: describeCells,
     explainRejection(state, operation) {
       let registers = cellsOf(state);
-      for (const { isWrite, key, value } of microsOf(operation)) {
+      for (const { isWrite, key, value } of parseMicroOperations(operation)) {
         const found = readCell(registers, key);
         if (isWrite) registers = writeCell(registers, key, value);
         else if (!fits(found, value)) {
@@ -88,37 +94,41 @@ function multiRegisterWith(isZeroAbsent: boolean): Model {
 }
 
 function malformed(operation: Operation): string | undefined {
-  if (operation.f !== 'txn') return unknownFunction('multi-register', ['txn'], operation);
+  if (operation.f !== 'txn') return unknownFunctionMessage('multi-register', ['txn'], operation);
   const { input, output, outcome } = operation;
-  const asked = parse(input);
-  if (asked === undefined) {
+  const requested = parse(input);
+  if (requested === undefined) {
     return `txn has value ${show(input)}, expected a list of ["read" or "write", key, value]`;
   }
-  if (asked.some(({ isWrite, value }) => isWrite && value === null)) {
+  if (requested.some(({ isWrite, value }) => isWrite && value === null)) {
     return 'txn writes null, which means absent';
   }
   if (outcome === 'ok') {
     const done = parse(output);
-    const isSame = ({ isWrite, key, value }: Micro, i: number): boolean => {
+    const isSame = ({ isWrite, key, value }: MicroOperation, i: number): boolean => {
       const other = done?.[i];
       if (other === undefined || other.isWrite !== isWrite) return false;
       return sameJson(other.key, key) && (!isWrite || sameJson(other.value, value));
     };
-    if (done?.length !== asked.length || !asked.every(isSame)) {
+    if (done?.length !== requested.length || !requested.every(isSame)) {
       return `txn ${show(input)} completed as ${show(output)}, which has different steps`;
     }
   }
-  return malformedObservation(operation);
+  return validateUnconditional(operation);
 }
 
 /** Returns a transaction's micro-operations. If it crashed, its reads have no values. */
-export function microsOf({ input, output, outcome }: Operation): readonly Micro[] {
+export function parseMicroOperations({
+  input,
+  output,
+  outcome,
+}: Operation): readonly MicroOperation[] {
   return parse(outcome === 'ok' ? output : input) ?? [];
 }
 
-function parse(value: Json): readonly Micro[] | undefined {
+function parse(value: Json): readonly MicroOperation[] | undefined {
   if (!isArray(value)) return undefined;
-  const micros: Micro[] = [];
+  const micros: MicroOperation[] = [];
   for (const each of value) {
     if (!isArray(each) || each.length !== 3) return undefined;
     const [f, key, its] = each;
@@ -130,13 +140,15 @@ function parse(value: Json): readonly Micro[] | undefined {
   return micros;
 }
 
-function demandsOf(operation: Operation, isZeroAbsent: boolean): readonly CellDemand[] {
+function cellAccesses(operation: Operation, isZeroAbsent: boolean): readonly CellAccess[] {
   const { invoke, return: end, outcome } = operation;
-  return microsOf(operation).flatMap(({ isWrite, key, value }): readonly CellDemand[] => {
-    const common = { cell: key, invoke, return: end };
-    if (isWrite) return [{ ...common, produces: value }];
-    return outcome === 'info'
-      ? []
-      : [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
-  });
+  return parseMicroOperations(operation).flatMap(
+    ({ isWrite, key, value }): readonly CellAccess[] => {
+      const common = { cell: key, invoke, return: end };
+      if (isWrite) return [{ ...common, produces: value }];
+      return outcome === 'info'
+        ? []
+        : [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
+    },
+  );
 }

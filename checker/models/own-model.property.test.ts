@@ -50,16 +50,16 @@ const bag: OwnModel<Bag> = {
   equal: (a, b) => a.size === b.size && [...a].every(([each, count]) => b.get(each) === count),
   hash: (state) => [...state.keys()].toSorted().join(),
   step(state, { f, input }) {
-    if (f === 'enqueue') return [{ state: changed(state, JSON.stringify(input), 1) }];
+    if (f === 'enqueue') return [{ state: withCount(state, JSON.stringify(input), 1) }];
     if (state.size === 0) return [{ state, output: null }];
     return [...state.keys()].map((element) => ({
-      state: changed(state, element, -1),
+      state: withCount(state, element, -1),
       output: JSON.parse(element) as Json,
     }));
   },
 };
 
-function changed(state: Bag, element: string, by: number): Bag {
+function withCount(state: Bag, element: string, by: number): Bag {
   const next = new Map(state);
   const count = (state.get(element) ?? 0) + by;
   if (count === 0) next.delete(element);
@@ -68,9 +68,9 @@ function changed(state: Bag, element: string, by: number): Bag {
 }
 
 /** The etcd model is also written as a custom model. */
-const OWN: readonly Model[] = [modelOf(register), modelOf(counter), modelOf(bag), etcd];
+const CUSTOM_MODELS: readonly Model[] = [modelOf(register), modelOf(counter), modelOf(bag), etcd];
 
-test.each(OWN)('the custom $name model agrees with brute force', (own) => {
+test.each(CUSTOM_MODELS)('the custom $name model agrees with brute force', (own) => {
   let valid = 0;
   let invalid = 0;
   fc.assert(

@@ -1,9 +1,9 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { ofKey, show, unknownFunction } from './register.ts';
-import { valueText } from './value-text.ts';
-import { describeCall } from './wording.ts';
+import { formatKeySuffix, show, unknownFunctionMessage } from './register.ts';
+import { serializeValue } from './value-text.ts';
+import { describeCall } from './describe.ts';
 
 /** A request to the object that a custom model describes. */
 export interface Call {
@@ -70,13 +70,13 @@ export class ModelFault extends Error {
   readonly operation: number | undefined;
 
   constructor(message: string, operation: Operation | undefined, cause?: unknown) {
-    const about = operation === undefined ? '' : ` (${described(operation)})`;
+    const about = operation === undefined ? '' : ` (${formatOperation(operation)})`;
     super(`${message}${about}`, cause === undefined ? undefined : { cause });
     this.operation = operation?.id;
   }
 }
 
-function described({ f, input }: Operation): string {
+function formatOperation({ f, input }: Operation): string {
   return input === null ? f : `${f} ${show(input)}`;
 }
 
@@ -87,19 +87,19 @@ export interface ModelWatch {
   leave(): void;
 }
 
-const UNWATCHED: ModelWatch = { enter: () => undefined, leave: () => undefined };
+const NO_WATCH: ModelWatch = { enter: () => undefined, leave: () => undefined };
 
 /**
  * Converts a custom model to the `Model` that `checkHistory` takes. The result throws `ModelFault`
  * if the custom model misbehaves.
  */
-export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCHED): Model {
-  const states = statesOf(own);
+export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_WATCH): Model {
+  const states = createStateCodec(own);
   const isDeterministic = own.isNondeterministic !== true;
-  const guarded = <T>(operation: Operation, what: string, ask: (call: Call) => T): T => {
+  const guarded = <T>(operation: Operation, what: string, invoke: (call: Call) => T): T => {
     watch.enter(operation.id);
     try {
-      return ask(callOf(own, operation));
+      return invoke(callOf(own, operation));
     } catch (cause) {
       const message = cause instanceof Error ? cause.message : String(cause);
       throw new ModelFault(`${what} throws: ${message}`, operation, cause);
@@ -108,10 +108,10 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
     }
   };
   const outcomes = (state: State, operation: Operation): readonly Outcome<State>[] => {
-    const told = guarded(operation, 'step', (call) => own.step(state, call));
-    const wrong = wrongOutcomes(told, isDeterministic);
+    const results = guarded(operation, 'step', (call) => own.step(state, call));
+    const wrong = validateOutcomes(results, isDeterministic);
     if (wrong !== undefined) throw new ModelFault(`step ${wrong}`, operation);
-    return told;
+    return results;
   };
   const isReadOnly = (operation: Operation): boolean =>
     own.isReadOnly !== undefined &&
@@ -121,7 +121,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
     const next: Json[] = [];
     for (const state of isDeterministic ? [from] : (from as readonly Json[])) {
       for (const outcome of outcomes(states.value(state), operation)) {
-        if (!guarded(operation, 'output', () => answers(outcome, operation))) continue;
+        if (!guarded(operation, 'output', () => matchesResponse(outcome, operation))) continue;
         const after = states.json(outcome.state);
         if (isReadOnly(operation) && !sameJson(after, state)) {
           throw new ModelFault(
@@ -146,14 +146,14 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
     malformed: (operation) =>
       own.functions.includes(operation.f)
         ? undefined
-        : unknownFunction(own.name, own.functions, operation),
+        : unknownFunctionMessage(own.name, own.functions, operation),
     step,
     // In a nondeterministic model, a completed read narrows the set of possible states.
     isReadOnly: (operation) =>
       (isDeterministic || operation.outcome === 'info') && isReadOnly(operation),
     effectKey({ f, input, output, outcome, applied, process }) {
-      const told = outcome === 'ok' ? [output, applied] : [];
-      return canonicalJson([f, input, own.seesProcess === true ? process : null, ...told]);
+      const results = outcome === 'ok' ? [output, applied] : [];
+      return canonicalJson([f, input, own.seesProcess === true ? process : null, ...results]);
     },
     ...(own.commutes === undefined
       ? {}
@@ -167,7 +167,10 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
           keyOf: (operation) => {
             const key: unknown = guarded(operation, 'keyOf', (call) => own.keyOf?.(call));
             if (typeof key === 'string') return key;
-            throw new ModelFault(`keyOf returns ${valueText(key)}, expected a string`, operation);
+            throw new ModelFault(
+              `keyOf returns ${serializeValue(key)}, expected a string`,
+              operation,
+            );
           },
         }),
     describe: (operation) => describeCall(operation, show(operation.output)),
@@ -177,14 +180,14 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
         ? describeOne(state)
         : (state as readonly Json[]).map(describeOne).join(' or '),
     explainRejection(state, operation) {
-      const told = (isDeterministic ? [state] : (state as readonly Json[])).flatMap((each) =>
+      const results = (isDeterministic ? [state] : (state as readonly Json[])).flatMap((each) =>
         outcomes(states.value(each), operation),
       );
-      const answered = told.map(({ output }) =>
+      const answered = results.map(({ output }) =>
         typeof output === 'function' ? 'a different value' : show(output ?? null),
       );
-      return told.length === 0
-        ? `the model does not allow it in this state${ofKey(operation)}`
+      return results.length === 0
+        ? `the model does not allow it in this state${formatKeySuffix(operation)}`
         : `it returned ${show(operation.output)}, expected ${[...new Set(answered)].join(' or ')}`;
     },
   };
@@ -204,7 +207,7 @@ export function callOf(
 }
 
 /** Whether an outcome is consistent with the operation's recorded response. */
-function answers(
+function matchesResponse(
   { output, applied = true }: Outcome<unknown>,
   operation: Pick<Operation, 'outcome' | 'applied' | 'output'>,
 ): boolean {
@@ -217,30 +220,30 @@ function answers(
 }
 
 /** Validates the result of `step` and returns an error message, if any. */
-export function wrongOutcomes(told: unknown, isDeterministic: boolean): string | undefined {
-  if (!Array.isArray(told)) {
-    return `returns ${valueText(told)}, expected an array of outcomes`;
+export function validateOutcomes(results: unknown, isDeterministic: boolean): string | undefined {
+  if (!Array.isArray(results)) {
+    return `returns ${serializeValue(results)}, expected an array of outcomes`;
   }
-  for (const outcome of told as readonly unknown[]) {
+  for (const outcome of results as readonly unknown[]) {
     if (typeof outcome !== 'object' || outcome === null || !('state' in outcome)) {
-      return `returns ${valueText(outcome)} as an outcome, expected {state, output}`;
+      return `returns ${serializeValue(outcome)} as an outcome, expected {state, output}`;
     }
     if (outcome.state === undefined) return 'returns an outcome whose state is undefined';
   }
-  return told.length > 1 && isDeterministic
-    ? `returns ${told.length} outcomes, but isNondeterministic is not set`
+  return results.length > 1 && isDeterministic
+    ? `returns ${results.length} outcomes, but isNondeterministic is not set`
     : undefined;
 }
 
 /** Encodes states for the engines: unchanged, or as numbers if the model defines equality. */
-interface StatesOf<State> {
+interface StateCodec<State> {
   json(state: State): Json;
   value(state: Json): State;
   /** Returns the form of a state that reports show. */
   shown(state: Json): Json;
 }
 
-function statesOf<State>(own: OwnModel<State>): StatesOf<State> {
+function createStateCodec<State>(own: OwnModel<State>): StateCodec<State> {
   if (own.equal === undefined && own.hash === undefined) {
     const same = (state: unknown): never => state as never;
     return { json: same, value: same, shown: same };

@@ -1,14 +1,20 @@
-import { takingBeginnings } from '../initial-state/collections.ts';
+import { queueInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
-import { inside, malformedElement, placeOf, sortElements, Tally } from './elements.ts';
+import {
+  stateElements,
+  validateInsertion,
+  lowerBoundByJson,
+  sortElements,
+  Tally,
+} from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { malformedObservation, show, unknownFunction } from './register.ts';
-import { counted, describeCall, showElements } from './wording.ts';
-import { word } from './words.ts';
+import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { counted, describeCall, showElements } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
 const DRAIN = {
-  ...word('drain', null, ['a', 'b'], 'dequeues until the queue is empty'),
+  ...exampleOperation('drain', null, ['a', 'b'], 'dequeues until the queue is empty'),
   isSeries: true,
 } as const;
 
@@ -18,13 +24,15 @@ const DRAIN = {
  * state is an array, oldest first.
  */
 export const queue: Model = {
-  ...takingModel('queue', 'enqueue', 'dequeue'),
+  ...collectionModel('queue', 'enqueue', 'dequeue'),
   about: 'a FIFO queue',
   structure: 'queue',
   step: (state, operation) =>
-    operation.f === 'enqueue' ? [...inside(state), operation.input] : taken(state, operation, 0),
-  replay: () => new Line('oldest'),
-  explainRejection: (state, operation) => explainOrdered(inside(state), operation, 'oldest'),
+    operation.f === 'enqueue'
+      ? [...stateElements(state), operation.input]
+      : applyRemoval(state, operation, 0),
+  replay: () => new OrderedReplay('oldest'),
+  explainRejection: (state, operation) => explainOrdered(stateElements(state), operation, 'oldest'),
 };
 
 /**
@@ -33,13 +41,15 @@ export const queue: Model = {
  * oldest first.
  */
 export const stack: Model = {
-  ...takingModel('stack', 'push', 'pop'),
+  ...collectionModel('stack', 'push', 'pop'),
   about: 'a stack',
   structure: 'stack',
   step: (state, operation) =>
-    operation.f === 'push' ? [...inside(state), operation.input] : taken(state, operation, -1),
-  replay: () => new Line('newest'),
-  explainRejection: (state, operation) => explainOrdered(inside(state), operation, 'newest'),
+    operation.f === 'push'
+      ? [...stateElements(state), operation.input]
+      : applyRemoval(state, operation, -1),
+  replay: () => new OrderedReplay('newest'),
+  explainRejection: (state, operation) => explainOrdered(stateElements(state), operation, 'newest'),
 };
 
 /**
@@ -55,24 +65,24 @@ export const stack: Model = {
  *   removing the smallest element each time does too.
  */
 export const unorderedQueue: Model = {
-  ...takingModel('unordered-queue', 'enqueue', 'dequeue'),
+  ...collectionModel('unordered-queue', 'enqueue', 'dequeue'),
   about: 'a queue that returns its elements in any order',
   structure: 'bag',
   step(state, operation) {
-    const elements = inside(state);
+    const elements = stateElements(state);
     if (operation.f === 'enqueue') {
-      return elements.toSpliced(placeOf(elements, operation.input), 0, operation.input);
+      return elements.toSpliced(lowerBoundByJson(elements, operation.input), 0, operation.input);
     }
     if (operation.outcome === 'info') return elements.length === 0 ? REJECTED : elements.slice(1);
     if (operation.output === null) return elements.length === 0 ? state : REJECTED;
-    const at = placeOf(elements, operation.output);
+    const at = lowerBoundByJson(elements, operation.output);
     const found = elements[at];
     if (found === undefined || !sameJson(found, operation.output)) return REJECTED;
     return elements.toSpliced(at, 1);
   },
-  replay: () => new Bag(),
+  replay: () => new BagReplay(),
   explainRejection(state, operation) {
-    const elements = inside(state);
+    const elements = stateElements(state);
     if (operation.outcome === 'info') return 'the queue is empty';
     return operation.output === null
       ? `it returned empty, but the queue held ${counted(elements.length, 'element')}`
@@ -81,22 +91,22 @@ export const unorderedQueue: Model = {
 };
 
 /** The members that the queue and stack models share. */
-function takingModel(name: string, put: string, take: string) {
+function collectionModel(name: string, put: string, take: string) {
   const functions = [put, take];
   return {
     name,
     functions,
     words: [
-      word(put, 'a', 'a', 'never null'),
-      word(take, null, 'a', 'null: the collection was empty'),
+      exampleOperation(put, 'a', 'a', 'never null'),
+      exampleOperation(take, null, 'a', 'null: the collection was empty'),
       ...(take === 'dequeue' ? [DRAIN] : []),
     ],
     initial: [],
-    begins: takingBeginnings(put, take),
+    begins: queueInitialStates(put, take),
     malformed(operation: Operation): string | undefined {
-      if (operation.f === put) return malformedElement(operation);
-      if (operation.f === take) return malformedObservation(operation);
-      return unknownFunction(name, functions, operation);
+      if (operation.f === put) return validateInsertion(operation);
+      if (operation.f === take) return validateUnconditional(operation);
+      return unknownFunctionMessage(name, functions, operation);
     },
     isReadOnly: ({ f, outcome, output }: Operation) =>
       f === take && outcome === 'ok' && output === null,
@@ -113,8 +123,8 @@ function takingModel(name: string, put: string, take: string) {
 }
 
 /** Applies a removal of the element at index 0 (the oldest) or -1 (the newest). */
-function taken(state: Json, operation: Operation, at: 0 | -1): Json | typeof REJECTED {
-  const elements = inside(state);
+function applyRemoval(state: Json, operation: Operation, at: 0 | -1): Json | typeof REJECTED {
+  const elements = stateElements(state);
   const { outcome, output } = operation;
   const next = elements.at(at);
   if (outcome === 'ok' && output === null) return next === undefined ? state : REJECTED;
@@ -137,7 +147,7 @@ function explainOrdered(
 }
 
 /** A mutable queue or stack. */
-class Line implements Replay {
+class OrderedReplay implements Replay {
   readonly #next: 'oldest' | 'newest';
   /** The elements before `#begin` have been removed. */
   #elements: Json[] = [];
@@ -170,7 +180,7 @@ class Line implements Replay {
 }
 
 /** A mutable unordered queue. */
-class Bag implements Replay {
+class BagReplay implements Replay {
   readonly #counts = new Tally();
   #size = 0;
   /** The elements in descending order, sorted once per run of crashed dequeues. */
@@ -201,7 +211,7 @@ class Bag implements Replay {
   }
 
   #least(): Json {
-    this.#descending ??= inside(this.state()).toReversed();
+    this.#descending ??= stateElements(this.state()).toReversed();
     return this.#descending.pop() ?? null;
   }
 }

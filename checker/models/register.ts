@@ -1,14 +1,14 @@
-import { registerBeginnings } from '../initial-state/registers.ts';
+import { registerInitialStates } from '../initial-state/registers.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
-import { refused, word } from './words.ts';
+import { unappliedExample, exampleOperation } from './example-operation.ts';
 
-const WRITE = word('write', 3, 3, 'never null');
-const READ = word('read', null, 3, 'null: never written');
-export const CAS: NonNullable<Model['words']> = [
-  word('cas', [3, 4], [3, 4], 'from 3 to 4'),
-  refused('cas', [3, 4], 'observed that the value is not 3'),
+const WRITE_EXAMPLE = exampleOperation('write', 3, 3, 'never null');
+const READ_EXAMPLE = exampleOperation('read', null, 3, 'null: never written');
+export const CAS_EXAMPLES: NonNullable<Model['words']> = [
+  exampleOperation('cas', [3, 4], [3, 4], 'from 3 to 4'),
+  unappliedExample('cas', [3, 4], 'observed that the value is not 3'),
 ];
 
 /** A register with `read` and `write`. It starts absent (`null`), and `null` is never written. */
@@ -33,13 +33,16 @@ function registerModel(name: string, functions: readonly string[], about: string
     name,
     about,
     functions,
-    words: functions.includes('cas') ? [READ, WRITE, ...CAS] : [READ, WRITE],
+    words: functions.includes('cas')
+      ? [READ_EXAMPLE, WRITE_EXAMPLE, ...CAS_EXAMPLES]
+      : [READ_EXAMPLE, WRITE_EXAMPLE],
     initial: null,
-    begins: registerBeginnings(overwrite),
+    begins: registerInitialStates(overwrite),
     malformed(operation) {
-      if (!functions.includes(operation.f)) return unknownFunction(name, functions, operation);
+      if (!functions.includes(operation.f))
+        return unknownFunctionMessage(name, functions, operation);
       if (operation.f === 'read') return undefined;
-      return operation.f === 'write' ? malformedWrite(operation) : malformedCas(operation);
+      return operation.f === 'write' ? validateWrite(operation) : validateCas(operation);
     },
     step: (state, operation) => stepOverwrite(state, overwrite(operation)),
     isReadOnly: (operation) => operation.f === 'read' || isObservation(operation),
@@ -76,7 +79,7 @@ export function casPair(input: Json): readonly [Json, Json] | undefined {
   return from === undefined || to === undefined ? undefined : [from, to];
 }
 
-export function unknownFunction(
+export function unknownFunctionMessage(
   name: string,
   functions: readonly string[],
   operation: Pick<Operation, 'f'>,
@@ -84,19 +87,19 @@ export function unknownFunction(
   return `f is "${operation.f}", but model ${name} supports ${functions.join(', ')}`;
 }
 
-export function malformedWrite(operation: Operation): string | undefined {
+export function validateWrite(operation: Operation): string | undefined {
   if (operation.input === null) return `${operation.f} of null, which means absent`;
-  return malformedObservation(operation);
+  return validateUnconditional(operation);
 }
 
 /** Rejects `applied: false` on an unconditional function. */
-export function malformedObservation({ f, applied }: Operation): string | undefined {
+export function validateUnconditional({ f, applied }: Operation): string | undefined {
   return applied
     ? undefined
     : `${f} has applied: false, which only conditional operations may have`;
 }
 
-export function malformedCas(operation: Operation): string | undefined {
+export function validateCas(operation: Operation): string | undefined {
   const pair = casPair(operation.input);
   if (pair === undefined) return `cas has value ${show(operation.input)}, expected [from, to]`;
   return pair[1] === null ? 'cas to null, which means absent' : undefined;
@@ -117,7 +120,7 @@ export function overwriteKey({ requires, forbids, produces }: Overwrite): string
 
 export function describe(operation: Operation): string {
   const { f, input, output, outcome } = operation;
-  const of = ofKey(operation);
+  const of = formatKeySuffix(operation);
   if (f === 'cas') {
     const [from, to] = casPair(input) ?? [null, null];
     const end =
@@ -139,7 +142,7 @@ export function explainOverwrite(state: Json, operation: Operation, effect: Over
 }
 
 /** Formats the key as a suffix such as ` of k17`; empty if the operation has no key. */
-export function ofKey({ key }: Operation): string {
+export function formatKeySuffix({ key }: Operation): string {
   return key === undefined ? '' : ` of ${shortKey(key)}`;
 }
 

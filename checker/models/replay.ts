@@ -1,7 +1,7 @@
 import { REJECTED, type Model, type Replay } from './model.ts';
 
 /** Returns the model's own `Replay`, or one that is based on `step`. */
-export function replayOf(model: Model): Replay {
+export function createReplay(model: Model): Replay {
   const own = model.replay?.();
   if (own !== undefined) return own;
   let state = model.initial;

@@ -1,19 +1,19 @@
-import { setBeginnings } from '../initial-state/collections.ts';
+import { setInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
 import {
   elementsOf,
-  inside,
-  malformedElement,
-  malformedElements,
-  placeOf,
+  stateElements,
+  validateInsertion,
+  validateCollectionRead,
+  lowerBoundByJson,
   sortElements,
   Tally,
 } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { show, unknownFunction } from './register.ts';
-import { counted, describeCall, showElements } from './wording.ts';
-import { word } from './words.ts';
+import { show, unknownFunctionMessage } from './register.ts';
+import { counted, describeCall, showElements } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
 const FUNCTIONS = ['add', 'read'] as const;
 
@@ -26,19 +26,22 @@ export const set: Model = {
   name: 'set',
   about: 'a grow-only set; a read returns all elements in any order',
   functions: FUNCTIONS,
-  words: [word('add', 'a', 'a', ''), word('read', null, ['a', 'b'], 'in any order')],
+  words: [
+    exampleOperation('add', 'a', 'a', ''),
+    exampleOperation('read', null, ['a', 'b'], 'in any order'),
+  ],
   structure: 'set',
   initial: [],
-  begins: setBeginnings,
+  begins: setInitialStates,
   malformed(operation) {
-    if (operation.f === 'add') return malformedElement(operation);
-    if (operation.f === 'read') return malformedElements(operation);
-    return unknownFunction('set', FUNCTIONS, operation);
+    if (operation.f === 'add') return validateInsertion(operation);
+    if (operation.f === 'read') return validateCollectionRead(operation);
+    return unknownFunctionMessage('set', FUNCTIONS, operation);
   },
   step(state, operation) {
-    const elements = inside(state);
+    const elements = stateElements(state);
     if (operation.f === 'add') {
-      const at = placeOf(elements, operation.input);
+      const at = lowerBoundByJson(elements, operation.input);
       const found = elements[at];
       if (found !== undefined && sameJson(found, operation.input)) return state;
       return elements.toSpliced(at, 0, operation.input);
@@ -58,7 +61,7 @@ export const set: Model = {
   explainRejection: (state, operation) =>
     operation.outcome === 'info'
       ? 'its result is unknown'
-      : explain(inside(state), elementsOf(operation)),
+      : explain(stateElements(state), elementsOf(operation)),
 };
 
 function explain(elements: readonly Json[], seen: readonly Json[]): string {

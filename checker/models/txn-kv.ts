@@ -1,17 +1,23 @@
-import { cellBeginnings, type CellDemand } from '../initial-state/cells.ts';
+import { cellInitialStates, type CellAccess } from '../initial-state/cells.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
-import { isObservation, ofKey, show, showState, unknownFunction } from './register.ts';
-import { describeCall } from './wording.ts';
-import { refused, word } from './words.ts';
+import {
+  isObservation,
+  formatKeySuffix,
+  show,
+  showState,
+  unknownFunctionMessage,
+} from './register.ts';
+import { describeCall } from './describe.ts';
+import { unappliedExample, exampleOperation } from './example-operation.ts';
 
 const KINDS = ['if', 'read', 'write', 'delete'] as const;
 type Kind = (typeof KINDS)[number];
 
 /** One step of a transaction. */
-export interface Part {
+export interface TxnStep {
   readonly kind: Kind;
   readonly key: Json;
   readonly value: Json;
@@ -31,7 +37,7 @@ export const txnKv: Model = {
   about: 'a key-value store with conditional multi-key transactions',
   functions: ['txn'],
   words: [
-    word(
+    exampleOperation(
       'txn',
       [
         ['if', 'x', 3],
@@ -47,13 +53,13 @@ export const txnKv: Model = {
       ],
       'comparisons first; the other steps run if all of them hold',
     ),
-    refused('txn', [['if', 'x', 3]], 'a comparison failed, so nothing was changed'),
+    unappliedExample('txn', [['if', 'x', 3]], 'a comparison failed, so nothing was changed'),
   ],
   initial: [],
-  begins: cellBeginnings(demandsOf, true),
+  begins: cellInitialStates(cellAccesses, true),
   malformed,
   step(state, operation) {
-    const parts = partsOf(operation);
+    const parts = parseSteps(operation);
     const holds = parts.every((part) => part.kind !== 'if' || fits(cellsOf(state), part));
     if (isObservation(operation)) return holds ? REJECTED : state;
     if (!holds) return REJECTED;
@@ -61,14 +67,14 @@ export const txnKv: Model = {
     for (const part of parts) {
       const isWrong = part.kind === 'read' && operation.outcome === 'ok' && !fits(cells, part);
       if (isWrong) return REJECTED;
-      cells = after(cells, part);
+      cells = applyStep(cells, part);
     }
     return cells;
   },
-  isReadOnly: (operation) => isObservation(operation) || !partsOf(operation).some(changes),
+  isReadOnly: (operation) => isObservation(operation) || !parseSteps(operation).some(isMutation),
   effectKey(operation) {
     const isKnown = operation.outcome === 'ok';
-    const parts = partsOf(operation).filter(({ kind }) =>
+    const parts = parseSteps(operation).filter(({ kind }) =>
       isObservation(operation) ? kind === 'if' : kind !== 'read' || isKnown,
     );
     const text = canonicalJson(parts.map(({ kind, key, value }) => [kind, key, value]));
@@ -78,12 +84,12 @@ export const txnKv: Model = {
     if (operation.outcome === 'info') return describeCall(operation);
     const found = isObservation(operation) ? ' (comparison failed)' : '';
     const value = isObservation(operation) ? operation.input : operation.output;
-    return `txn${ofKey(operation)} ${show(value)}${found}`;
+    return `txn${formatKeySuffix(operation)} ${show(value)}${found}`;
   },
   describeState: describeCells,
   explainRejection(state, operation) {
     let cells = cellsOf(state);
-    for (const part of partsOf(operation)) {
+    for (const part of parseSteps(operation)) {
       if (part.kind === 'if' || part.kind === 'read') {
         if (fits(cells, part)) continue;
         if (isObservation(operation)) return 'the model accepts it';
@@ -91,7 +97,7 @@ export const txnKv: Model = {
         const found = showState(readCell(cells, part.key));
         return `it ${did} ${show(part.value)} for ${show(part.key)}, but the state is ${found}`;
       }
-      cells = after(cells, part);
+      cells = applyStep(cells, part);
     }
     return isObservation(operation)
       ? 'it reported a failed comparison, but all of them hold in this state'
@@ -100,44 +106,44 @@ export const txnKv: Model = {
 };
 
 function malformed(operation: Operation): string | undefined {
-  if (operation.f !== 'txn') return unknownFunction('txn-kv', ['txn'], operation);
+  if (operation.f !== 'txn') return unknownFunctionMessage('txn-kv', ['txn'], operation);
   const { input, output, outcome } = operation;
-  const asked = parse(input);
-  if (asked === undefined) {
+  const requested = parse(input);
+  if (requested === undefined) {
     return `txn has value ${show(input)}, expected a list of ["${KINDS.join('" or "')}", key, value]`;
   }
-  const firstChange = asked.findIndex(({ kind }) => kind !== 'if');
-  if (firstChange >= 0 && asked.slice(firstChange).some(({ kind }) => kind === 'if')) {
+  const firstChange = requested.findIndex(({ kind }) => kind !== 'if');
+  if (firstChange >= 0 && requested.slice(firstChange).some(({ kind }) => kind === 'if')) {
     return 'txn has a comparison after another step; comparisons must come first';
   }
-  if (asked.some(({ kind, value }) => kind === 'write' && value === null)) {
+  if (requested.some(({ kind, value }) => kind === 'write' && value === null)) {
     return 'txn writes null, which means absent';
   }
   if (outcome === 'info') return undefined;
   if (isObservation(operation)) {
-    return firstChange === 0 || asked.length === 0
+    return firstChange === 0 || requested.length === 0
       ? 'txn has applied: false, but no comparison'
       : undefined;
   }
   const done = parse(output);
-  const isSame = ({ kind, key, value }: Part, i: number): boolean => {
+  const isSame = ({ kind, key, value }: TxnStep, i: number): boolean => {
     const other = done?.[i];
     if (other === undefined || other.kind !== kind) return false;
     return sameJson(other.key, key) && (kind === 'read' || sameJson(other.value, value));
   };
-  return done?.length === asked.length && asked.every(isSame)
+  return done?.length === requested.length && requested.every(isSame)
     ? undefined
     : `txn ${show(input)} completed as ${show(output)}, which has different steps`;
 }
 
 /** Returns a transaction's steps. Its reads have values only if it was applied. */
-export function partsOf({ input, output, outcome, applied }: Operation): readonly Part[] {
+export function parseSteps({ input, output, outcome, applied }: Operation): readonly TxnStep[] {
   return parse(outcome === 'ok' && applied ? output : input) ?? [];
 }
 
-function parse(value: Json): readonly Part[] | undefined {
+function parse(value: Json): readonly TxnStep[] | undefined {
   if (!isArray(value)) return undefined;
-  const parts: Part[] = [];
+  const parts: TxnStep[] = [];
   for (const each of value) {
     if (!isArray(each) || each.length !== 3) return undefined;
     const [word, key, its] = each;
@@ -148,9 +154,9 @@ function parse(value: Json): readonly Part[] | undefined {
   return parts;
 }
 
-function demandsOf(operation: Operation): readonly CellDemand[] {
+function cellAccesses(operation: Operation): readonly CellAccess[] {
   const { invoke, return: end, outcome } = operation;
-  return partsOf(operation).flatMap(({ kind, key, value }): readonly CellDemand[] => {
+  return parseSteps(operation).flatMap(({ kind, key, value }): readonly CellAccess[] => {
     const common = { cell: key, invoke, return: end };
     if (isObservation(operation)) return kind === 'if' ? [{ ...common, isOther: true }] : [];
     if (kind === 'write' || kind === 'delete') return [{ ...common, produces: value }];
@@ -158,14 +164,14 @@ function demandsOf(operation: Operation): readonly CellDemand[] {
   });
 }
 
-function changes({ kind }: Part): boolean {
+function isMutation({ kind }: TxnStep): boolean {
   return kind === 'write' || kind === 'delete';
 }
 
-function after(cells: readonly Json[], part: Part): readonly Json[] {
-  return changes(part) ? writeCell(cells, part.key, part.value) : cells;
+function applyStep(cells: readonly Json[], part: TxnStep): readonly Json[] {
+  return isMutation(part) ? writeCell(cells, part.key, part.value) : cells;
 }
 
-function fits(cells: readonly Json[], { key, value }: Part): boolean {
+function fits(cells: readonly Json[], { key, value }: TxnStep): boolean {
   return sameJson(readCell(cells, key), value);
 }

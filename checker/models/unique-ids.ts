@@ -1,10 +1,10 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
-import { inside, placeOf, sortElements, Tally } from './elements.ts';
+import { stateElements, lowerBoundByJson, sortElements, Tally } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { malformedObservation, show, unknownFunction } from './register.ts';
-import { counted, describeCall } from './wording.ts';
-import { word } from './words.ts';
+import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { counted, describeCall } from './describe.ts';
+import { exampleOperation } from './example-operation.ts';
 
 const FUNCTIONS = ['generate'] as const;
 
@@ -16,19 +16,21 @@ export const uniqueIds: Model = {
   name: 'unique-ids',
   about: 'a generator of unique ids',
   functions: FUNCTIONS,
-  words: [word('generate', null, 7, 'a number or string that was never returned before')],
+  words: [
+    exampleOperation('generate', null, 7, 'a number or string that was never returned before'),
+  ],
   structure: 'ids',
   initial: [],
   malformed(operation) {
     const { f, outcome, output } = operation;
-    if (f !== 'generate') return unknownFunction('unique-ids', FUNCTIONS, operation);
+    if (f !== 'generate') return unknownFunctionMessage('unique-ids', FUNCTIONS, operation);
     if (outcome === 'ok' && output === null) return 'generate returned null, expected an id';
-    return malformedObservation(operation);
+    return validateUnconditional(operation);
   },
   step(state, { output, outcome }) {
     if (outcome === 'info') return state;
-    const ids = inside(state);
-    const at = placeOf(ids, output);
+    const ids = stateElements(state);
+    const at = lowerBoundByJson(ids, output);
     const found = ids[at];
     if (found !== undefined && sameJson(found, output)) return REJECTED;
     return ids.toSpliced(at, 0, output);
@@ -38,14 +40,14 @@ export const uniqueIds: Model = {
     outcome === 'info' ? 'generate' : `generate ${canonicalJson(output)}`,
   // In either order, two calls are both accepted unless they return the same id.
   commutes: () => true,
-  replay: () => new GivenOut(),
+  replay: () => new IssuedIds(),
   describe: (operation) => describeCall(operation, show(operation.output)),
-  describeState: (state) => `${counted(inside(state).length, 'id')} issued`,
+  describeState: (state) => `${counted(stateElements(state).length, 'id')} issued`,
   explainRejection: (_: Json, { output }: Operation) =>
     `it returned ${show(output)}, which had already been issued`,
 };
 
-class GivenOut implements Replay {
+class IssuedIds implements Replay {
   readonly #ids = new Tally();
 
   apply({ output, outcome }: Operation): boolean {

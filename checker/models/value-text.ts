@@ -1,5 +1,5 @@
 /** Serializes any JavaScript value canonically: strings differ only if the contents do. */
-export function valueText(value: unknown): string {
+export function serializeValue(value: unknown): string {
   return textOf(value, []);
 }
 

@@ -1,7 +1,7 @@
 import { MODELS } from './index.ts';
-import type { Word } from './words.ts';
+import type { Word } from './example-operation.ts';
 
-export type { Word } from './words.ts';
+export type { Word } from './example-operation.ts';
 
 /** The example operations of each built-in model, by model name. */
 export const VOCABULARY: ReadonlyMap<string, readonly Word[]> = new Map(

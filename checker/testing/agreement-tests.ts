@@ -2,16 +2,22 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ENGINES } from '../engines/auto.ts';
 import type { EngineName } from '../verdict.ts';
-import { disagreement, largerOptions, nothingMet, smallOptions, type Met } from './agreement.ts';
-import { runs } from './runs.ts';
+import {
+  findDisagreement,
+  largerOptions,
+  emptyCoverage,
+  smallOptions,
+  type Coverage,
+} from './agreement.ts';
+import { scaleRuns } from './runs.ts';
 
-const SMALL = runs(20_000, 10);
-const LARGER = runs(2_000);
+const SMALL_HISTORY_RUNS = scaleRuns(20_000, 10);
+const LARGER_HISTORY_RUNS = scaleRuns(2_000);
 /** A test takes up to half a minute. The limit allows for a heavily loaded machine. */
 const TIME_LIMIT_MS = 600_000;
 
 /** The specialised engines that must decide a substantial share of each model's histories. */
-const MADE_FOR: Readonly<Record<string, readonly EngineName[]>> = {
+const SPECIALISED_ENGINES_BY_MODEL: Readonly<Record<string, readonly EngineName[]>> = {
   register: ['zones'],
   'cas-register': ['zones'],
   kv: ['zones'],
@@ -35,44 +41,44 @@ const MADE_FOR: Readonly<Record<string, readonly EngineName[]>> = {
 };
 
 /** Defines tests that brute force, every applicable engine and `auto` agree on random histories. */
-export function engineAgreement(models: readonly string[]): void {
+export function defineEngineAgreementTests(models: readonly string[]): void {
   describe.each(models)('histories of %s', (model) => {
     test(
-      `every engine agrees with brute force on ${SMALL} small histories`,
+      `every engine agrees with brute force on ${SMALL_HISTORY_RUNS} small histories`,
       () => {
-        const met = nothingMet();
+        const coverage = emptyCoverage();
         fc.assert(
           fc.property(smallOptions(model), (options) => {
-            expect(disagreement(options, met, 'brute force')).toBeUndefined();
+            expect(findDisagreement(options, coverage, 'brute force')).toBeUndefined();
           }),
-          { numRuns: SMALL },
+          { numRuns: SMALL_HISTORY_RUNS },
         );
-        expect(met.valid).toBeGreaterThan(SMALL / 4);
+        expect(coverage.valid).toBeGreaterThan(SMALL_HISTORY_RUNS / 4);
         // For some models just over a fifth are invalid, so a tenth is a safe lower bound.
-        expect(met.invalid).toBeGreaterThan(SMALL / 10);
-        expect(met.crashed).toBeGreaterThan(SMALL / 5);
+        expect(coverage.invalid).toBeGreaterThan(SMALL_HISTORY_RUNS / 10);
+        expect(coverage.crashed).toBeGreaterThan(SMALL_HISTORY_RUNS / 5);
         const hasCas = ['cas-register', 'kv', 'lease-lock', 'txn-kv', 'lagging-register'].includes(
           model,
         );
-        expect(met.observed).toBeGreaterThan(hasCas ? SMALL / 20 : -1);
-        expectDecisions(model, met, SMALL);
+        expect(coverage.observed).toBeGreaterThan(hasCas ? SMALL_HISTORY_RUNS / 20 : -1);
+        expectDecisions(model, coverage, SMALL_HISTORY_RUNS);
       },
       TIME_LIMIT_MS,
     );
 
     test(
-      `all engines agree with each other on ${LARGER} larger histories`,
+      `all engines agree with each other on ${LARGER_HISTORY_RUNS} larger histories`,
       () => {
-        const met = nothingMet();
+        const coverage = emptyCoverage();
         fc.assert(
           fc.property(largerOptions(model), (options) => {
-            expect(disagreement(options, met, 'each other')).toBeUndefined();
+            expect(findDisagreement(options, coverage, 'each other')).toBeUndefined();
           }),
-          { numRuns: LARGER },
+          { numRuns: LARGER_HISTORY_RUNS },
         );
-        expect(met.valid).toBeGreaterThan(LARGER / 5);
-        expect(met.invalid).toBeGreaterThan(LARGER / 5);
-        expectDecisions(model, met, LARGER);
+        expect(coverage.valid).toBeGreaterThan(LARGER_HISTORY_RUNS / 5);
+        expect(coverage.invalid).toBeGreaterThan(LARGER_HISTORY_RUNS / 5);
+        expectDecisions(model, coverage, LARGER_HISTORY_RUNS);
       },
       TIME_LIMIT_MS,
     );
@@ -80,9 +86,9 @@ export function engineAgreement(models: readonly string[]): void {
 }
 
 /** Asserts that `auto` and `wgl` decided most histories, and specialised engines some. */
-function expectDecisions(model: string, met: Met, histories: number): void {
-  expect(met.decided.get('auto')).toBeGreaterThan(histories * 0.8);
-  expect(met.decided.get('wgl')).toBeGreaterThan(histories * 0.75);
-  const made = (MADE_FOR[model] ?? []).filter((name) => ENGINES.has(name));
-  for (const name of made) expect(met.decided.get(name), name).toBeGreaterThan(histories / 20);
+function expectDecisions(model: string, coverage: Coverage, histories: number): void {
+  expect(coverage.decided.get('auto')).toBeGreaterThan(histories * 0.8);
+  expect(coverage.decided.get('wgl')).toBeGreaterThan(histories * 0.75);
+  const made = (SPECIALISED_ENGINES_BY_MODEL[model] ?? []).filter((name) => ENGINES.has(name));
+  for (const name of made) expect(coverage.decided.get(name), name).toBeGreaterThan(histories / 20);
 }

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { defined } from '../assert.ts';
-import { decideTable, ENGINES, type Decided } from '../engines/auto.ts';
+import { decideTable, ENGINES, type EngineDecision } from '../engines/auto.ts';
 import type { Decision } from '../engines/decision.ts';
-import { finish } from '../engines/run.ts';
+import { runToCompletion } from '../engines/run.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Operation } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
@@ -13,7 +13,7 @@ import { isLinearizableByBruteForce } from './brute-force.ts';
 import { simulate, type SimulateOptions } from './simulate.ts';
 
 /** Counts of the cases that a property test covered, to assert that the test is not vacuous. */
-export interface Met {
+export interface Coverage {
   valid: number;
   invalid: number;
   crashed: number;
@@ -27,7 +27,7 @@ export interface Met {
   ranks: number;
 }
 
-export function nothingMet(): Met {
+export function emptyCoverage(): Coverage {
   const counts = { valid: 0, invalid: 0, crashed: 0, observed: 0, unknown: 0 };
   return { ...counts, decided: new Map(), conflicts: 0, ranks: 0 };
 }
@@ -74,25 +74,25 @@ export function largerOptions(model: string): fc.Arbitrary<SimulateOptions> {
  * Checks every applicable engine and `auto` on one history: the verdict, the witness by replay, and
  * the conflict and refuted prefix by brute force. Returns a description of the first error.
  */
-export function disagreement(
+export function findDisagreement(
   options: SimulateOptions,
-  met: Met,
-  judge: 'brute force' | 'each other',
+  coverage: Coverage,
+  oracle: 'brute force' | 'each other',
 ): string | undefined {
   const operations = simulate(options);
   const model = modelNamed(options.model);
   const table = Table.of(operations);
-  if (operations.some((each) => each.outcome === 'info')) met.crashed++;
-  if (operations.some((each) => !each.applied)) met.observed++;
-  const isBrute = judge === 'brute force';
+  if (operations.some((each) => each.outcome === 'info')) coverage.crashed++;
+  if (operations.some((each) => !each.applied)) coverage.observed++;
+  const isBrute = oracle === 'brute force';
   let expected = isBrute ? isLinearizableByBruteForce(operations, model.name) : undefined;
-  for (const [name, decision] of decisions(table, model, isBrute)) {
+  for (const [name, decision] of decideWithEachEngine(table, model, isBrute)) {
     if (decision.type === 'unknown') {
       if (isBrute) return `${name}: the verdict is unknown although the budget is unlimited`;
-      met.unknown++;
+      coverage.unknown++;
       continue;
     }
-    met.decided.set(name, (met.decided.get(name) ?? 0) + 1);
+    coverage.decided.set(name, (coverage.decided.get(name) ?? 0) + 1);
     const isValid = decision.type === 'linearizable';
     expected ??= isValid;
     if (isValid !== expected)
@@ -104,49 +104,53 @@ export function disagreement(
           decision.order.map((row) => table.id(row)),
         )
       : isBrute
-        ? wrongRefutation(table, model, decision, met)
+        ? findRefutationError(table, model, decision, coverage)
         : undefined;
     if (wrong !== undefined) return `${name}: ${wrong}`;
   }
-  if (expected !== undefined) met[expected ? 'valid' : 'invalid']++;
+  if (expected !== undefined) coverage[expected ? 'valid' : 'invalid']++;
   return undefined;
 }
 
-function* decisions(
+function* decideWithEachEngine(
   table: Table,
   model: Model,
   isUnlimited: boolean,
-): Generator<readonly [EngineName | 'auto', Decision | Decided]> {
+): Generator<readonly [EngineName | 'auto', Decision | EngineDecision]> {
   for (const engine of new Set(ENGINES.values())) {
     const decide = engine.prepare(table, model);
     if (decide === undefined) continue;
-    const decision = finish(decide(budget(isUnlimited)));
+    const decision = runToCompletion(decide(budget(isUnlimited)));
     if (decision.type !== 'unknown' || decision.reason !== 'engine') yield [engine.name, decision];
   }
-  yield ['auto', finish(decideTable(table, model, budget(isUnlimited)))];
+  yield ['auto', runToCompletion(decideTable(table, model, budget(isUnlimited)))];
 }
 
 /** Returns a budget whose clock counts its own reads, so that timeouts are deterministic. */
 function budget(isUnlimited: boolean): Budget {
-  let looks = 0;
+  let clockReads = 0;
   const memoryBytesMax = isUnlimited ? Infinity : 2 ** 26;
-  return { now: () => ++looks, deadlineNs: isUnlimited ? Infinity : LOOKS_MAX, memoryBytesMax };
+  return {
+    now: () => ++clockReads,
+    deadlineNs: isUnlimited ? Infinity : CLOCK_READS_MAX,
+    memoryBytesMax,
+  };
 }
 
-const LOOKS_MAX = 8;
+const CLOCK_READS_MAX = 8;
 
-function wrongRefutation(
+function findRefutationError(
   table: Table,
   model: Model,
   { conflict, byRank }: Extract<Decision, { readonly type: 'not-linearizable' }>,
-  met: Met,
+  coverage: Coverage,
 ): string | undefined {
   if (conflict !== undefined) {
     if (conflict.some((row) => !table.isCompleted(row)))
       return 'the conflict contains a crashed operation';
-    const rest = weakened(table, model, (row) => conflict.includes(row));
+    const rest = weakenOthers(table, model, (row) => conflict.includes(row));
     if (rest.length - conflict.length > WEAK_MAX) return undefined;
-    met.conflicts++;
+    coverage.conflicts++;
     if (isLinearizableByBruteForce(rest, model.name))
       return `the conflict ${conflict.join()} does not refute the history`;
   }
@@ -157,10 +161,10 @@ function wrongRefutation(
       [...table.invoke.keys()].filter((row) => (table.invoke[row] as number) < byRank),
     );
     const strong = (row: number): boolean =>
-      (prefix.columns.return[row] ?? 0) <= idAt(table, byRank);
-    const rest = weakened(prefix, model, strong);
+      (prefix.columns.return[row] ?? 0) <= completionPosition(table, byRank);
+    const rest = weakenOthers(prefix, model, strong);
     if (rest.filter(({ outcome }) => outcome === 'info').length > WEAK_MAX) return undefined;
-    met.ranks++;
+    coverage.ranks++;
     if (isLinearizableByBruteForce(rest, model.name)) {
       return `the prefix up to event ${byRank} is linearizable`;
     }
@@ -172,12 +176,12 @@ function wrongRefutation(
 const WEAK_MAX = 6;
 
 /** Returns the position in the whole history of the completion at `rank`. */
-function idAt(table: Table, rank: number): number {
+function completionPosition(table: Table, rank: number): number {
   return table.columns.return[(table.events[rank] as number) >>> 1] as number;
 }
 
 /** Weakens all but the strong rows: reads are dropped, and mutations get an unknown outcome. */
-export function weakened(
+export function weakenOthers(
   table: Table,
   model: Model,
   isStrong: (row: number) => boolean,

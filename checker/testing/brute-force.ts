@@ -1,6 +1,6 @@
 import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { effectOf } from './effects.ts';
+import { referenceModel } from './reference-models.ts';
 
 /**
  * Decides linearizability by trying every order. As the test oracle, it shares no code with the
@@ -14,23 +14,23 @@ export function isLinearizableByBruteForce(
   operations: readonly Operation[],
   model = 'register',
 ): boolean {
-  return new Trial(operations, model).canFinish();
+  return new BruteForceSearch(operations, model).canFinish();
 }
 
-class Trial {
+class BruteForceSearch {
   readonly #operations: readonly Operation[];
   /** The indexes of the completed operations, in completion order. */
   readonly #byReturn: readonly number[];
   readonly #isPlaced: Uint8Array;
   /** `#isPlaced` as a bit set, for the memoization key. */
   readonly #bits: Int32Array;
-  readonly #dead = new Set<string>();
+  readonly #failedConfigurations = new Set<string>();
   readonly #initial: Json;
   readonly #apply: (state: Json, operation: Operation) => readonly Json[];
   #open: number;
 
   constructor(operations: readonly Operation[], model: string) {
-    const { initial, apply } = effectOf(model);
+    const { initial, apply } = referenceModel(model);
     this.#initial = initial;
     this.#apply = apply;
     this.#operations = operations;
@@ -52,7 +52,7 @@ class Trial {
     let first = returned;
     while (this.#isPlaced[this.#byReturn[first] as number] === 1) first++;
     const configuration = `${this.#bits.join()} ${JSON.stringify(state)}`;
-    if (this.#dead.has(configuration)) return false;
+    if (this.#failedConfigurations.has(configuration)) return false;
     const end = this.#at(this.#byReturn[first] as number).return;
     for (let at = 0; at < this.#operations.length; at++) {
       const operation = this.#at(at);
@@ -65,7 +65,7 @@ class Trial {
       }
       this.#toggle(at, change);
     }
-    this.#dead.add(configuration);
+    this.#failedConfigurations.add(configuration);
     return false;
   }
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json, Operation } from '../history/history.ts';
 import { fieldsOf, listOf, textOf, type Fields } from '../history/json.ts';
-import type { Answer, Call, CorrectObject, Draw } from './objects.ts';
+import type { CallResponse, Call, ReferenceObject, CallGeneratorContext } from './objects.ts';
 
 /** The value that a key was set to at a revision, or null for a deletion. */
 type Change = readonly [revision: number, key: string, value: Json, lease: Json];
@@ -21,7 +21,8 @@ export function callEtcd(
   input: Json,
 ): { readonly log: EtcdLog; readonly answer: Json } {
   const before = log.changes.at(-1)?.[0] ?? 1;
-  if (f === 'range') return { log, answer: { revision: before, ...look(log, fieldsOf(input)) } };
+  if (f === 'range')
+    return { log, answer: { revision: before, ...readRange(log, fieldsOf(input)) } };
   if (f === 'grant') {
     const leases = [...log.leases.filter((lease) => lease !== input), input];
     return { log: { ...log, leases }, answer: { revision: before } };
@@ -31,21 +32,22 @@ export function callEtcd(
     after = { ...after, changes: [...after.changes, [before + 1, key, value, lease]] };
   };
   if (f === 'revoke') {
-    for (const key of keysOf(log)) if (last(log, key)?.[3] === input) change(key, null, null);
+    for (const key of liveKeys(log))
+      if (lastChange(log, key)?.[3] === input) change(key, null, null);
     after = { ...after, leases: log.leases.filter((lease) => lease !== input) };
     return { log: after, answer: { revision: after.changes.at(-1)?.[0] ?? 1 } };
   }
   const { if: conditions, do: done, else: otherwise } = fieldsOf(input);
   const failure = listOf(conditions).some((each) => {
     const { key, mod, version } = fieldsOf(each);
-    const { mod: itsMod, version: itsVersion } = described(log, textOf(key));
-    return version === undefined ? itsMod !== mod : itsVersion !== version;
+    const { mod: currentMod, version: currentVersion } = describeKey(log, textOf(key));
+    return version === undefined ? currentMod !== mod : currentVersion !== version;
   });
   const results = listOf(failure ? otherwise : done).map((each): Json => {
     const { get, put, delete: key } = fieldsOf(each);
-    if (get !== undefined) return look(after, fieldsOf(get));
+    if (get !== undefined) return readRange(after, fieldsOf(get));
     if (typeof key === 'string') {
-      const isThere = (last(after, key)?.[2] ?? null) !== null;
+      const isThere = (lastChange(after, key)?.[2] ?? null) !== null;
       if (isThere) change(key, null, null);
       return { deleted: isThere ? 1 : 0 };
     }
@@ -57,34 +59,34 @@ export function callEtcd(
   return { log: after, answer: { revision, failure, results } };
 }
 
-function last({ changes }: EtcdLog, key: string): Change | undefined {
-  return changes.findLast(([, its]) => its === key);
+function lastChange({ changes }: EtcdLog, key: string): Change | undefined {
+  return changes.findLast(([, entry]) => entry === key);
 }
 
-function keysOf(log: EtcdLog): readonly string[] {
+function liveKeys(log: EtcdLog): readonly string[] {
   const all = [...new Set(log.changes.map(([, key]) => key))].toSorted();
-  return all.filter((key) => (last(log, key)?.[2] ?? null) !== null);
+  return all.filter((key) => (lastChange(log, key)?.[2] ?? null) !== null);
 }
 
-function described(log: EtcdLog, key: string): Fields {
-  const its = log.changes.filter(([, name]) => name === key);
-  const sinceMade = its.length - 1 - its.findLastIndex(([, , value]) => value === null);
-  const [mod, , value] = its.at(-1) ?? [0, key, null];
+function describeKey(log: EtcdLog, key: string): Fields {
+  const entry = log.changes.filter(([, name]) => name === key);
+  const sinceMade = entry.length - 1 - entry.findLastIndex(([, , value]) => value === null);
+  const [mod, , value] = entry.at(-1) ?? [0, key, null];
   return { key, value, mod: value === null ? 0 : mod, version: sinceMade };
 }
 
-function look(log: EtcdLog, { start, end = null, limit = 0 }: Fields): Fields {
+function readRange(log: EtcdLog, { start, end = null, limit = 0 }: Fields): Fields {
   const isIn = (key: string): boolean =>
     end === null ? key === start : key >= textOf(start) && key < textOf(end);
-  const keys = keysOf(log).filter(isIn);
+  const keys = liveKeys(log).filter(isIn);
   const shown = limit === 0 ? keys : keys.slice(0, Number(limit));
-  return { count: keys.length, kvs: shown.map((key) => described(log, key)) };
+  return { count: keys.length, kvs: shown.map((key) => describeKey(log, key)) };
 }
 
-export function etcdObject(): CorrectObject {
+export function etcdObject(): ReferenceObject {
   let log = EMPTY_LOG;
   return {
-    call(f, value): Answer {
+    call(f, value): CallResponse {
       const called = callEtcd(log, f, value);
       ({ log } = called);
       return { type: 'ok', value: called.answer };
@@ -92,7 +94,7 @@ export function etcdObject(): CorrectObject {
   };
 }
 
-export function drawEtcd({ random, below, value, readRate }: Draw): Call {
+export function drawEtcd({ random, below, value, readRate }: CallGeneratorContext): Call {
   const key = (): string => `k${below(3)}`;
   const read = (): Json => ({
     start: key(),
@@ -126,7 +128,7 @@ export function applyEtcd(state: Json, operation: Operation): readonly Json[] {
 }
 
 /** Returns a slightly wrong response. */
-export function nudgeEtcd(answer: Json, random: () => number): Json {
+export function perturbEtcdResponse(answer: Json, random: () => number): Json {
   const { revision, ...rest } = fieldsOf(answer);
   const [first, ...others] = listOf(rest['kvs']);
   if (first !== undefined && random() < 0.5) {

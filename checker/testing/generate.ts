@@ -35,7 +35,7 @@ interface Store {
   readonly versions: Version[];
 }
 
-interface Flight {
+interface PendingCall {
   readonly invoke: HistoryEvent;
   readonly store: Store;
   /** The response, once the operation has taken effect. */
@@ -49,17 +49,17 @@ interface Flight {
  * its invocation and its completion. A crashed one takes effect at any later time, or never.
  */
 export function generateHistory(options: GenerateOptions): readonly HistoryEvent[] {
-  return new Generation(options).run();
+  return new RegisterSimulation(options).run();
 }
 
-class Generation {
+class RegisterSimulation {
   readonly #options: GenerateOptions;
   readonly #random: () => number;
   readonly #events: HistoryEvent[] = [];
   readonly #stores: Store[];
-  readonly #flights = new Map<number, Flight>();
+  readonly #pending = new Map<number, PendingCall>();
   /** Crashed operations that may still take effect. */
-  #ghosts: Flight[] = [];
+  #crashedCalls: PendingCall[] = [];
   readonly #processes: number[];
   #time = 0;
   #invoked = 0;
@@ -79,22 +79,22 @@ class Generation {
   }
 
   run(): readonly HistoryEvent[] {
-    while (this.#invoked < this.#options.operations || this.#flights.size > 0) {
+    while (this.#invoked < this.#options.operations || this.#pending.size > 0) {
       const slot = this.#below(this.#processes.length);
       const process = defined(this.#processes[slot], 'a slot');
-      const flight = this.#flights.get(process);
-      if (flight === undefined) {
+      const call = this.#pending.get(process);
+      if (call === undefined) {
         if (this.#invoked < this.#options.operations) this.#invoke(process);
       } else if (this.#random() < (this.#options.crashRate ?? 0) / 2) {
-        this.#crash(slot, process, flight);
-      } else if (flight.answer === undefined) {
-        this.#takeEffect(flight);
+        this.#crash(slot, process, call);
+      } else if (call.answer === undefined) {
+        this.#takeEffect(call);
       } else {
-        this.#complete(process, flight, flight.answer);
+        this.#complete(process, call, call.answer);
       }
-      if (this.#ghosts.length > 0 && this.#random() < 0.05) {
-        const [ghost] = this.#ghosts.splice(this.#below(this.#ghosts.length), 1);
-        if (ghost !== undefined && this.#random() < 0.7) this.#takeEffect(ghost);
+      if (this.#crashedCalls.length > 0 && this.#random() < 0.05) {
+        const [crashed] = this.#crashedCalls.splice(this.#below(this.#crashedCalls.length), 1);
+        if (crashed !== undefined && this.#random() < 0.7) this.#takeEffect(crashed);
       }
     }
     return this.#events;
@@ -105,7 +105,7 @@ class Generation {
     const { f, value } = this.#draw();
     const invoke = this.#record('invoke', process, f, store.key, value);
     this.#invoked++;
-    this.#flights.set(process, { invoke, store, answer: undefined, version: undefined });
+    this.#pending.set(process, { invoke, store, answer: undefined, version: undefined });
   }
 
   #draw(): { readonly f: string; readonly value: Json } {
@@ -135,19 +135,19 @@ class Generation {
     return model === 'kv' && hasAppends === true ? `${number} ` : number;
   }
 
-  #takeEffect(flight: Flight): void {
-    const { f, value } = flight.invoke;
-    const { versions } = flight.store;
+  #takeEffect(call: PendingCall): void {
+    const { f, value } = call.invoke;
+    const { versions } = call.store;
     const state = defined(versions.at(-1), 'the current version').value;
     const set = (next: Json, answer: Json): void => {
       const isLost = this.#isDue('lost-write');
-      flight.version = { value: next, invoke: flight.invoke.index, return: Infinity };
-      if (!isLost) versions.push(flight.version);
-      flight.answer = { type: 'ok', value: answer };
+      call.version = { value: next, invoke: call.invoke.index, return: Infinity };
+      if (!isLost) versions.push(call.version);
+      call.answer = { type: 'ok', value: answer };
     };
     if (f === 'read' || f === 'get') {
-      const stale = this.#staleVersion(flight);
-      flight.answer = { type: 'ok', value: stale === undefined ? state : stale.value };
+      const stale = this.#staleVersion(call);
+      call.answer = { type: 'ok', value: stale === undefined ? state : stale.value };
     } else if (f === 'append') {
       set(`${typeof state === 'string' ? state : ''}${value as string}`, value);
     } else if (f === 'delete') {
@@ -156,17 +156,17 @@ class Generation {
       const [from, to] = value as readonly [Json, Json];
       if (from === state) set(to, value);
       else if (this.#options.isCasObserved === true) {
-        flight.answer = { type: 'ok', value, applied: false };
-      } else flight.answer = { type: 'fail', value };
+        call.answer = { type: 'ok', value, applied: false };
+      } else call.answer = { type: 'fail', value };
     } else {
       set(value, value);
     }
   }
 
   /** Returns a version that was overwritten before the read began, if a stale read is due. */
-  #staleVersion(flight: Flight): Version | undefined {
-    const { versions } = flight.store;
-    const newer = versions.findLast((version) => version.return < flight.invoke.index);
+  #staleVersion(call: PendingCall): Version | undefined {
+    const { versions } = call.store;
+    const newer = versions.findLast((version) => version.return < call.invoke.index);
     if (newer === undefined || newer.invoke < 0) return undefined;
     const older = versions.findLast((version) => version.return < newer.invoke);
     return older !== undefined && this.#isDue('stale-read') ? older : undefined;
@@ -180,21 +180,21 @@ class Generation {
     return this.#isPlanted;
   }
 
-  #complete(process: number, flight: Flight, answer: NonNullable<Flight['answer']>): void {
-    const { f } = flight.invoke;
+  #complete(process: number, call: PendingCall, answer: NonNullable<PendingCall['answer']>): void {
+    const { f } = call.invoke;
     const { type, value, applied } = answer;
-    const event = this.#record(type, process, f, flight.store.key, value, applied);
-    if (flight.version !== undefined) flight.version.return = event.index;
-    this.#flights.delete(process);
+    const event = this.#record(type, process, f, call.store.key, value, applied);
+    if (call.version !== undefined) call.version.return = event.index;
+    this.#pending.delete(process);
   }
 
-  #crash(slot: number, process: number, flight: Flight): void {
-    const { f, value } = flight.invoke;
+  #crash(slot: number, process: number, call: PendingCall): void {
+    const { f, value } = call.invoke;
     // Some clients get no response at all, so their invocation has no completion event.
-    if (this.#random() < 0.8) this.#record('info', process, f, flight.store.key, value);
-    this.#flights.delete(process);
+    if (this.#random() < 0.8) this.#record('info', process, f, call.store.key, value);
+    this.#pending.delete(process);
     this.#processes[slot] = process + this.#options.processes;
-    if (flight.answer === undefined) this.#ghosts.push(flight);
+    if (call.answer === undefined) this.#crashedCalls.push(call);
   }
 
   #record(

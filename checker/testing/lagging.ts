@@ -16,7 +16,7 @@ export interface LaggingOptions {
 }
 
 /** A history with its ground truth, which the checker does not see. */
-export interface LaggingTruth {
+export interface LaggingHistory {
   readonly events: readonly HistoryEvent[];
   /** The log index of each mutation that took effect, keyed by its invocation position. */
   readonly indexOf: ReadonlyMap<number, number>;
@@ -24,7 +24,7 @@ export interface LaggingTruth {
   readonly seenBy: ReadonlyMap<number, number>;
 }
 
-interface Flight {
+interface PendingCall {
   readonly id: number;
   readonly f: 'read' | 'write' | 'cas';
   readonly value: Json;
@@ -36,7 +36,7 @@ interface Flight {
  * random point between its invocation and its completion (a crashed one later, or never). Some
  * reads are served by replicas that have applied only a prefix of the log.
  */
-export function generateLagging(options: LaggingOptions): LaggingTruth {
+export function generateLagging(options: LaggingOptions): LaggingHistory {
   const random = mulberry32(options.seed);
   const below = (bound: number): number => Math.floor(random() * bound);
   const events: HistoryEvent[] = [];
@@ -46,9 +46,9 @@ export function generateLagging(options: LaggingOptions): LaggingTruth {
   const replicas = [0, 0];
   /** The probability per step that each replica catches up. */
   const rates = [0.1, 0.01];
-  const flights = new Map<number, Flight>();
+  const pending = new Map<number, PendingCall>();
   const processes = Array.from({ length: options.processes }, (_, i) => i);
-  let ghosts: Flight[] = [];
+  let crashedCalls: PendingCall[] = [];
   let invoked = 0;
   let written = 0;
 
@@ -63,53 +63,53 @@ export function generateLagging(options: LaggingOptions): LaggingTruth {
     const f = defined((['read', 'read', 'write', 'cas'] as const)[below(4)], 'a function');
     const from = defined(log[Math.max(0, log.length - 1 - below(2))], 'a recent value');
     const value = f === 'read' ? null : f === 'write' ? newValue() : [from, newValue()];
-    flights.set(process, { id: record('invoke', process, f, value), f, value, answer: undefined });
+    pending.set(process, { id: record('invoke', process, f, value), f, value, answer: undefined });
   };
-  const takeEffect = (flight: Flight): void => {
+  const takeEffect = (call: PendingCall): void => {
     const last = log.length - 1;
-    if (flight.f === 'read') {
+    if (call.f === 'read') {
       const isStale = random() < options.staleRate;
       const at = isStale ? defined(replicas[below(replicas.length)], 'a replica') : last;
-      seenBy.set(flight.id, at);
-      flight.answer = { type: 'ok', value: defined(log[at], 'a log entry') };
+      seenBy.set(call.id, at);
+      call.answer = { type: 'ok', value: defined(log[at], 'a log entry') };
       return;
     }
-    const pair = flight.f === 'cas' ? (flight.value as readonly [Json, Json]) : undefined;
+    const pair = call.f === 'cas' ? (call.value as readonly [Json, Json]) : undefined;
     if (pair !== undefined && pair[0] !== log[last]) {
-      flight.answer = { type: 'fail', value: flight.value };
+      call.answer = { type: 'fail', value: call.value };
       return;
     }
-    log.push(pair === undefined ? flight.value : pair[1]);
-    indexOf.set(flight.id, log.length - 1);
-    flight.answer = { type: 'ok', value: flight.value };
+    log.push(pair === undefined ? call.value : pair[1]);
+    indexOf.set(call.id, log.length - 1);
+    call.answer = { type: 'ok', value: call.value };
   };
   const step = (): void => {
     const slot = below(processes.length);
     const process = defined(processes[slot], 'a slot');
-    const flight = flights.get(process);
-    if (flight === undefined) {
+    const call = pending.get(process);
+    if (call === undefined) {
       if (invoked < options.operations) invoke(process);
     } else if (random() < options.crashRate / 2) {
-      record('info', process, flight.f, flight.value);
-      flights.delete(process);
+      record('info', process, call.f, call.value);
+      pending.delete(process);
       processes[slot] = process + options.processes;
-      if (flight.answer === undefined) ghosts.push(flight);
-    } else if (flight.answer === undefined) {
-      takeEffect(flight);
+      if (call.answer === undefined) crashedCalls.push(call);
+    } else if (call.answer === undefined) {
+      takeEffect(call);
     } else {
-      record(flight.answer.type, process, flight.f, flight.answer.value);
-      flights.delete(process);
+      record(call.answer.type, process, call.f, call.answer.value);
+      pending.delete(process);
     }
   };
-  while (invoked < options.operations || flights.size > 0) {
+  while (invoked < options.operations || pending.size > 0) {
     step();
     for (const [i, applied] of replicas.entries()) {
       if (random() < (rates[i] ?? 0)) replicas[i] = applied + below(log.length - applied);
     }
-    if (ghosts.length > 0 && random() < 0.05) {
-      const ghost = defined(ghosts[below(ghosts.length)], 'a crashed operation');
-      ghosts = ghosts.filter((each) => each !== ghost);
-      if (random() < 0.7) takeEffect(ghost);
+    if (crashedCalls.length > 0 && random() < 0.05) {
+      const crashed = defined(crashedCalls[below(crashedCalls.length)], 'a crashed operation');
+      crashedCalls = crashedCalls.filter((each) => each !== crashed);
+      if (random() < 0.7) takeEffect(crashed);
     }
   }
   return { events, indexOf, seenBy };

@@ -1,7 +1,7 @@
 import type { Json } from '../history/history.ts';
 import { fieldsOf } from '../history/json.ts';
-import type { Stored, WatchEvent, Write } from '../models/kubernetes/calls.ts';
-import type { Kind } from './objects.ts';
+import type { StoredObject, WatchEvent, Write } from '../models/kubernetes/calls.ts';
+import type { ObjectSimulation } from './objects.ts';
 
 /** The bugs that can be injected into a `Namespace`. */
 export const NAMESPACE_FLAWS: readonly string[] = [
@@ -19,7 +19,7 @@ export const NAMESPACE_FLAWS: readonly string[] = [
   'lease-outlived',
 ];
 
-interface Done {
+interface NamespaceResponse {
   readonly value: Json;
   readonly applied?: boolean;
 }
@@ -43,7 +43,7 @@ export class Namespace {
   }
 
   /** Executes a request. Returns undefined, with no effect, if the request names an ended lease. */
-  call(f: string, input: Json): Done | undefined {
+  call(f: string, input: Json): NamespaceResponse | undefined {
     // Other namespaces consume revisions too.
     if (++this.#calls % 3 === 0) this.#revision++;
     const expired = this.#expiries.get(this.#calls);
@@ -65,8 +65,8 @@ export class Namespace {
     }
   }
 
-  #at(revision: number): readonly Stored[] {
-    const objects = new Map<string, Stored>();
+  #at(revision: number): readonly StoredObject[] {
+    const objects = new Map<string, StoredObject>();
     for (const { previous: _, ...object } of this.#log) {
       if (object.mod <= revision) objects.set(object.name, object);
     }
@@ -97,7 +97,7 @@ export class Namespace {
     return [first, ...rest].filter(({ mod }) => mod <= until);
   }
 
-  #write({ name, mod = 0, value = null, lease }: Write): Done | undefined {
+  #write({ name, mod = 0, value = null, lease }: Write): NamespaceResponse | undefined {
     const objects = this.#at(Infinity).filter((one) => one.name === name);
     const previous = objects[0]?.mod ?? 0;
     if (previous === mod ? this.#isDue('refused-without-reason') : !this.#isDue('guard-ignored')) {
@@ -115,7 +115,7 @@ export class Namespace {
     this.#remove(this.#at(Infinity).filter((one) => one.lease === lease));
   }
 
-  #remove(objects: readonly Stored[]): void {
+  #remove(objects: readonly StoredObject[]): void {
     if (objects.length > 0) this.#revision++;
     for (const { name, mod: previous } of objects) {
       this.#log.push({ name, value: null, previous, mod: this.#revision });
@@ -124,7 +124,7 @@ export class Namespace {
 }
 
 /** Simulates clients of one namespace, which use revisions and leases from recent responses. */
-export function namespaceKind(isDue: (flaw: string) => boolean = () => false): Kind {
+export function namespaceKind(isDue: (flaw: string) => boolean = () => false): ObjectSimulation {
   const namespace = new Namespace(isDue);
   const mods = new Map<Json | undefined, Json>();
   let leased: Readonly<Record<string, Json>> = {};
@@ -155,8 +155,8 @@ export function namespaceKind(isDue: (flaw: string) => boolean = () => false): K
 }
 
 /** Returns a slightly wrong response, which lacks its first event or has an older revision. */
-export function nudgeNamespace(answer: Json): Json {
-  if (Array.isArray(answer)) return answer.slice(1);
-  const { revision, ...rest } = fieldsOf(answer);
-  return typeof revision === 'number' ? { ...rest, revision: Math.max(1, revision - 3) } : answer;
+export function perturbNamespaceResponse(response: Json): Json {
+  if (Array.isArray(response)) return response.slice(1);
+  const { revision, ...rest } = fieldsOf(response);
+  return typeof revision === 'number' ? { ...rest, revision: Math.max(1, revision - 3) } : response;
 }

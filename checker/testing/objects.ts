@@ -4,7 +4,7 @@ import { drawEtcd, etcdObject } from './etcd-log.ts';
 import { namespaceKind } from './namespace.ts';
 
 /** The response of a reference object to a call. */
-export interface Answer {
+export interface CallResponse {
   readonly type: 'ok' | 'fail';
   readonly value: Json;
   readonly applied?: boolean;
@@ -16,13 +16,13 @@ export interface Call {
 }
 
 /** A correct implementation that simulated clients call. It shares no code with the models. */
-export interface CorrectObject {
+export interface ReferenceObject {
   /** Applies a call atomically. Returns undefined if the call would block on a lock. */
-  call(f: string, value: Json, process: number): Answer | undefined;
+  call(f: string, value: Json, process: number): CallResponse | undefined;
 }
 
 /** The random choices from which a simulated client builds its next call. */
-export interface Draw {
+export interface CallGeneratorContext {
   /** Returns a number in [0, 1). */
   readonly random: () => number;
   /** The number of distinct values to write, or undefined for unique values. */
@@ -40,18 +40,18 @@ export interface Draw {
 }
 
 /** A reference object together with the generator of its clients' calls. */
-export interface Kind {
-  make(isCasObserved: boolean): CorrectObject;
-  draw(draw: Draw): Call;
+export interface ObjectSimulation {
+  make(isCasObserved: boolean): ReferenceObject;
+  draw(draw: CallGeneratorContext): Call;
 }
 
-const ok = (value: Json): Answer => ({ type: 'ok', value });
+const ok = (value: Json): CallResponse => ({ type: 'ok', value });
 
-const mismatch = (value: Json, isCasObserved: boolean): Answer =>
+const mismatch = (value: Json, isCasObserved: boolean): CallResponse =>
   isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
 const read = (f = 'read'): Call => ({ f, value: null });
 
-function cell(isCasObserved: boolean): CorrectObject {
+function createRegister(isCasObserved: boolean): ReferenceObject {
   let state: Json = null;
   return {
     call(f, value) {
@@ -80,8 +80,8 @@ function cell(isCasObserved: boolean): CorrectObject {
   };
 }
 
-function drawCell(functions: readonly string[], readF: string) {
-  return (draw: Draw): Call => {
+function drawRegisterCall(functions: readonly string[], readF: string) {
+  return (draw: CallGeneratorContext): Call => {
     if (draw.random() < draw.readRate) return read(readF);
     const f = defined(functions[draw.below(functions.length)], 'a function');
     if (f === 'delete') return read(f);
@@ -90,8 +90,11 @@ function drawCell(functions: readonly string[], readF: string) {
 }
 
 /** Returns a factory for a container that removes the element at the index that `at` chooses. */
-function line(put: string, at: (elements: readonly Json[], draw: () => number) => number) {
-  return (): CorrectObject => {
+function containerFactory(
+  put: string,
+  at: (elements: readonly Json[], draw: () => number) => number,
+) {
+  return (): ReferenceObject => {
     const elements: Json[] = [];
     let turn = 0;
     return {
@@ -111,13 +114,13 @@ function line(put: string, at: (elements: readonly Json[], draw: () => number) =
   };
 }
 
-function drawLine(put: string, take: string) {
-  return (draw: Draw): Call =>
+function drawContainerCall(put: string, take: string) {
+  return (draw: CallGeneratorContext): Call =>
     draw.random() < draw.readRate ? read(take) : { f: put, value: draw.value() };
 }
 
-function lock(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean) {
-  return (): CorrectObject => {
+function lockFactory(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean) {
+  return (): ReferenceObject => {
     let depth = 0;
     let owner = -1;
     let token = 0;
@@ -139,7 +142,7 @@ function lock(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean) {
 }
 
 /** Generates calls in which each client mostly alternates between acquire and release. */
-function drawLock(): (draw: Draw) => Call {
+function drawLock(): (draw: CallGeneratorContext) => Call {
   const holds = new Set<number>();
   return ({ random, process }) => {
     const isHolding = holds.has(process);
@@ -150,7 +153,7 @@ function drawLock(): (draw: Draw) => Call {
   };
 }
 
-function sum(): CorrectObject {
+function createCounter(): ReferenceObject {
   let state = 0;
   return {
     call(f, value) {
@@ -161,9 +164,9 @@ function sum(): CorrectObject {
 }
 
 /** Generates counter calls. If `values` is 2 or 3, all additions have the same amount. */
-const drawSum =
+const drawCounterCall =
   (least: number) =>
-  ({ random, below, readRate, values }: Draw): Call => {
+  ({ random, below, readRate, values }: CallGeneratorContext): Call => {
     if (random() < readRate) return read();
     // Only those histories use `incr`, which returns the new sum.
     const f = values === 3 || (values === 2 && random() < 0.5) ? 'incr' : 'add';
@@ -171,7 +174,7 @@ const drawSum =
   };
 
 /** A bank with three accounts. Every fourth read returns only the total. */
-const accounts = (least: number) => (): CorrectObject => {
+const bankFactory = (least: number) => (): ReferenceObject => {
   let reads = 0;
   const balances: Record<string, number> = { a: 3, b: 0, c: 4 };
   return {
@@ -187,7 +190,7 @@ const accounts = (least: number) => (): CorrectObject => {
   };
 };
 
-function drawTransfer({ random, readRate, below }: Draw): Call {
+function drawTransfer({ random, readRate, below }: CallGeneratorContext): Call {
   if (random() < readRate) return read();
   const from = below(3);
   const names = ['a', 'b', 'c'];
@@ -197,30 +200,30 @@ function drawTransfer({ random, readRate, below }: Draw): Call {
 }
 
 /** Returns a generator of unique ids in scrambled order. */
-function generator(): CorrectObject {
+function createIdGenerator(): ReferenceObject {
   let given = 0;
   return { call: () => ok((++given * 7) % 1009) };
 }
 
 /** Returns a set of registers that are accessed by transactions. */
-function cells(): CorrectObject {
+function createMultiRegister(): ReferenceObject {
   const states = new Map<Json, Json>();
   return {
     call(_, value) {
       const micros = value as readonly (readonly [string, string, Json])[];
       return ok(
-        micros.map(([f, key, its]) => {
-          if (f === 'write') states.set(key, its);
+        micros.map(([f, key, argument]) => {
+          if (f === 'write') states.set(key, argument);
           // Real clients report an unwritten key as null or as 0, so this object uses both.
           const untouched = key === 'y' ? 0 : null;
-          return [f, key, f === 'write' ? its : (states.get(key) ?? untouched)];
+          return [f, key, f === 'write' ? argument : (states.get(key) ?? untouched)];
         }),
       );
     },
   };
 }
 
-function drawTransaction(draw: Draw): Call {
+function drawTransaction(draw: CallGeneratorContext): Call {
   const micros = Array.from({ length: 1 + draw.below(3) }, (): Json => {
     const key = defined(['x', 'y', 'z'][draw.below(3)], 'a key');
     return draw.random() < draw.readRate ? ['read', key, null] : ['write', key, draw.value()];
@@ -229,14 +232,14 @@ function drawTransaction(draw: Draw): Call {
 }
 
 /** Returns a lease lock. A lease with a time limit expires at every third call. */
-function lease(isCasObserved: boolean): CorrectObject {
+function createLeaseLock(isCasObserved: boolean): ReferenceObject {
   let holder: number | undefined;
   let mayExpire = false;
   let token = 0;
-  let asked = 0;
+  let calls = 0;
   return {
     call(f, value) {
-      if (mayExpire && ++asked % 3 === 0) holder = undefined;
+      if (mayExpire && ++calls % 3 === 0) holder = undefined;
       if (f === 'acquire') {
         if (holder !== undefined) return mismatch(null, isCasObserved);
         token += 1 + (token % 3);
@@ -254,7 +257,7 @@ function lease(isCasObserved: boolean): CorrectObject {
 }
 
 /** Generates lease calls. Clients guess among the tokens issued so far, sometimes correctly. */
-function drawLease(): (draw: Draw) => Call {
+function drawLease(): (draw: CallGeneratorContext) => Call {
   let acquires = 0;
   return ({ random, below, values }) => {
     const time = random() < (values === 2 ? 0.8 : 0.3) ? null : 5;
@@ -269,7 +272,7 @@ function drawLease(): (draw: Draw) => Call {
 }
 
 /** Returns a register that counts upwards. Every third read returns an older value. */
-function lagging(isCasObserved: boolean): CorrectObject {
+function createLaggingRegister(isCasObserved: boolean): ReferenceObject {
   let state = 0;
   let reads = 0;
   return {
@@ -287,34 +290,34 @@ function lagging(isCasObserved: boolean): CorrectObject {
 }
 
 /** Generates CAS calls for the first few increments, since clients do not know the value. */
-function drawCounting({ random, readRate, below }: Draw): Call {
+function drawCounting({ random, readRate, below }: CallGeneratorContext): Call {
   if (random() < readRate) return read();
   const from = below(3);
   return { f: 'cas', value: [from === 0 ? null : from, from + 1] };
 }
 
 /** Returns a key-value store with conditional transactions. */
-function store(isCasObserved: boolean): CorrectObject {
+function createTxnStore(isCasObserved: boolean): ReferenceObject {
   const states = new Map<Json, Json>();
   return {
     call(_, value) {
       const parts = value as readonly (readonly [string, string, Json])[];
-      for (const [word, key, its] of parts) {
-        if (word !== 'if' || (states.get(key) ?? null) === its) continue;
+      for (const [verb, key, argument] of parts) {
+        if (verb !== 'if' || (states.get(key) ?? null) === argument) continue;
         return mismatch(value, isCasObserved);
       }
       return ok(
-        parts.map(([word, key, its]): Json => {
-          if (word === 'write') states.set(key, its);
-          if (word === 'delete') states.delete(key);
-          return [word, key, word === 'read' ? (states.get(key) ?? null) : its];
+        parts.map(([verb, key, argument]): Json => {
+          if (verb === 'write') states.set(key, argument);
+          if (verb === 'delete') states.delete(key);
+          return [verb, key, verb === 'read' ? (states.get(key) ?? null) : argument];
         }),
       );
     },
   };
 }
 
-function drawConditional(draw: Draw): Call {
+function drawConditional(draw: CallGeneratorContext): Call {
   const key = (): string => defined(['x', 'y', 'z'][draw.below(3)], 'a key');
   const comparisons = Array.from({ length: draw.below(3) }, (): Json => {
     return ['if', key(), draw.random() < 0.3 ? null : draw.recent()];
@@ -326,7 +329,7 @@ function drawConditional(draw: Draw): Call {
   return { f: 'txn', value: [...comparisons, ...rest] };
 }
 
-function elements(f: 'add' | 'append'): () => CorrectObject {
+function elements(f: 'add' | 'append'): () => ReferenceObject {
   return () => {
     const inside: Json[] = [];
     const added = new Set<Json>();
@@ -334,8 +337,8 @@ function elements(f: 'add' | 'append'): () => CorrectObject {
       call(called, value) {
         if (called !== f) {
           // A set sometimes returns its elements in a different order.
-          const isTurned = f === 'add' && inside.length % 2 === 1;
-          return ok(isTurned ? inside.toReversed() : [...inside]);
+          const isReversed = f === 'add' && inside.length % 2 === 1;
+          return ok(isReversed ? inside.toReversed() : [...inside]);
         }
         if (f === 'append' || !added.has(value)) inside.push(value);
         added.add(value);
@@ -347,57 +350,63 @@ function elements(f: 'add' | 'append'): () => CorrectObject {
 
 const drawElements =
   (f: string) =>
-  (draw: Draw): Call =>
+  (draw: CallGeneratorContext): Call =>
     draw.random() < draw.readRate ? read() : { f, value: draw.value() };
 
 /** Returns the simulation of a model. Call it once per history, because some clients keep state. */
-export function kindOf(model: string, hasAppends: boolean): Kind {
+export function simulationForModel(model: string, hasAppends: boolean): ObjectSimulation {
   switch (model) {
     case 'register':
-      return { make: cell, draw: drawCell(['write'], 'read') };
+      return { make: createRegister, draw: drawRegisterCall(['write'], 'read') };
     case 'cas-register':
-      return { make: cell, draw: drawCell(['write', 'cas', 'cas'], 'read') };
+      return { make: createRegister, draw: drawRegisterCall(['write', 'cas', 'cas'], 'read') };
     case 'kv': {
       const functions = hasAppends ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'];
-      return { make: cell, draw: drawCell(functions, 'get') };
+      return { make: createRegister, draw: drawRegisterCall(functions, 'get') };
     }
     case 'set':
       return { make: elements('add'), draw: drawElements('add') };
     case 'append-list':
       return { make: elements('append'), draw: drawElements('append') };
     case 'counter':
-      return { make: sum, draw: drawSum(-3) };
+      return { make: createCounter, draw: drawCounterCall(-3) };
     case 'grow-counter':
-      return { make: sum, draw: drawSum(0) };
+      return { make: createCounter, draw: drawCounterCall(0) };
     case 'queue':
-      return { make: line('enqueue', () => 0), draw: drawLine('enqueue', 'dequeue') };
+      return {
+        make: containerFactory('enqueue', () => 0),
+        draw: drawContainerCall('enqueue', 'dequeue'),
+      };
     case 'stack':
-      return { make: line('push', ({ length }) => length - 1), draw: drawLine('push', 'pop') };
+      return {
+        make: containerFactory('push', ({ length }) => length - 1),
+        draw: drawContainerCall('push', 'pop'),
+      };
     case 'unordered-queue':
       return {
-        make: line('enqueue', ({ length }, turn) => turn() % length),
-        draw: drawLine('enqueue', 'dequeue'),
+        make: containerFactory('enqueue', ({ length }, turn) => turn() % length),
+        draw: drawContainerCall('enqueue', 'dequeue'),
       };
     case 'mutex':
-      return { make: lock(false, false, false), draw: drawLock() };
+      return { make: lockFactory(false, false, false), draw: drawLock() };
     case 'reentrant-mutex':
-      return { make: lock(true, true, false), draw: drawLock() };
+      return { make: lockFactory(true, true, false), draw: drawLock() };
     case 'fenced-lock':
-      return { make: lock(true, false, true), draw: drawLock() };
+      return { make: lockFactory(true, false, true), draw: drawLock() };
     case 'lease-lock':
-      return { make: lease, draw: drawLease() };
+      return { make: createLeaseLock, draw: drawLease() };
     case 'bank':
-      return { make: accounts(0), draw: drawTransfer };
+      return { make: bankFactory(0), draw: drawTransfer };
     case 'overdraft-bank':
-      return { make: accounts(-Infinity), draw: drawTransfer };
+      return { make: bankFactory(-Infinity), draw: drawTransfer };
     case 'unique-ids':
-      return { make: generator, draw: () => read('generate') };
+      return { make: createIdGenerator, draw: () => read('generate') };
     case 'txn-kv':
-      return { make: store, draw: drawConditional };
+      return { make: createTxnStore, draw: drawConditional };
     case 'lagging-register':
-      return { make: lagging, draw: drawCounting };
+      return { make: createLaggingRegister, draw: drawCounting };
     case 'multi-register':
-      return { make: cells, draw: drawTransaction };
+      return { make: createMultiRegister, draw: drawTransaction };
     case 'kubernetes':
       return namespaceKind();
     case 'etcd':

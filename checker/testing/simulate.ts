@@ -1,8 +1,13 @@
 import { defined } from '../assert.ts';
 import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
-import { damage } from './damage.ts';
+import { corruptHistory } from './corrupt.ts';
 import { mulberry32 } from './generate.ts';
-import { kindOf, type Answer, type CorrectObject, type Kind } from './objects.ts';
+import {
+  simulationForModel,
+  type CallResponse,
+  type ReferenceObject,
+  type ObjectSimulation,
+} from './objects.ts';
 
 export interface SimulateOptions {
   readonly seed: number;
@@ -23,7 +28,7 @@ export interface SimulateOptions {
   /** The number of results to corrupt afterwards, which usually causes a violation. */
   readonly changes?: number;
   /** Overrides the default object and clients of the model. */
-  readonly kind?: Kind;
+  readonly kind?: ObjectSimulation;
 }
 
 /** Simulates a history of one object of any model, then corrupts `changes` results. */
@@ -33,15 +38,15 @@ export function simulate(options: SimulateOptions): readonly Operation[] {
   const { operations } = paired.history;
   const changes = options.changes ?? 0;
   if (changes === 0) return operations;
-  return damage(operations, options.model, changes, mulberry32(options.seed + 1));
+  return corruptHistory(operations, options.model, changes, mulberry32(options.seed + 1));
 }
 
-interface Flight {
+interface PendingCall {
   readonly f: string;
   readonly value: Json;
   readonly process: number;
   /** The response, once the call has taken effect. */
-  answer: Answer | undefined;
+  answer: CallResponse | undefined;
 }
 
 /**
@@ -56,12 +61,12 @@ export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[
 class Simulation {
   readonly #options: SimulateOptions;
   readonly #random: () => number;
-  readonly #kind: Kind;
-  readonly #object: CorrectObject;
+  readonly #kind: ObjectSimulation;
+  readonly #object: ReferenceObject;
   readonly #events: HistoryEvent[] = [];
-  readonly #flights = new Map<number, Flight>();
+  readonly #pending = new Map<number, PendingCall>();
   /** Crashed calls that may still take effect. */
-  readonly #ghosts: Flight[] = [];
+  readonly #crashedCalls: PendingCall[] = [];
   readonly #processes: number[];
   readonly #recent: Json[] = [];
   #invoked = 0;
@@ -70,33 +75,33 @@ class Simulation {
   constructor(options: SimulateOptions) {
     this.#options = options;
     this.#random = mulberry32(options.seed);
-    this.#kind = options.kind ?? kindOf(options.model, options.hasAppends ?? false);
+    this.#kind = options.kind ?? simulationForModel(options.model, options.hasAppends ?? false);
     this.#object = this.#kind.make(options.isCasObserved ?? false);
     this.#processes = Array.from({ length: options.processes }, (_, i) => i);
   }
 
   run(): readonly HistoryEvent[] {
     const crashRate = this.#options.crashRate ?? 0;
-    while (this.#invoked < this.#options.operations || this.#flights.size > 0) {
+    while (this.#invoked < this.#options.operations || this.#pending.size > 0) {
       const slot = this.#below(this.#processes.length);
       const process = defined(this.#processes[slot], 'a slot');
-      const flight = this.#flights.get(process);
-      if (flight === undefined) {
+      const call = this.#pending.get(process);
+      if (call === undefined) {
         if (this.#invoked < this.#options.operations) this.#invoke(process);
       } else if (this.#random() < crashRate / 2) {
-        this.#crash(slot, flight);
-      } else if (flight.answer !== undefined) {
-        this.#complete(flight, flight.answer);
+        this.#crash(slot, call);
+      } else if (call.answer !== undefined) {
+        this.#complete(call, call.answer);
       } else {
-        flight.answer = this.#call(flight);
+        call.answer = this.#call(call);
         // A blocked call sometimes times out.
-        if (flight.answer === undefined && this.#random() < 0.2) {
-          this.#complete(flight, { type: 'fail', value: flight.value });
+        if (call.answer === undefined && this.#random() < 0.2) {
+          this.#complete(call, { type: 'fail', value: call.value });
         }
       }
-      if (this.#ghosts.length > 0 && this.#random() < 0.05) {
-        const [ghost] = this.#ghosts.splice(this.#below(this.#ghosts.length), 1);
-        if (ghost !== undefined && this.#random() < 0.7) this.#call(ghost);
+      if (this.#crashedCalls.length > 0 && this.#random() < 0.05) {
+        const [crashed] = this.#crashedCalls.splice(this.#below(this.#crashedCalls.length), 1);
+        if (crashed !== undefined && this.#random() < 0.7) this.#call(crashed);
       }
     }
     return this.#events;
@@ -104,7 +109,7 @@ class Simulation {
 
   #invoke(process: number): void {
     const { model, readRate, isCasObserved, hasAppends } = this.#options;
-    const isText = model === 'kv' && hasAppends === true;
+    const isString = model === 'kv' && hasAppends === true;
     const { f, value } = this.#kind.draw({
       random: this.#random,
       values: this.#options.values,
@@ -112,7 +117,7 @@ class Simulation {
       value: () => {
         const { values } = this.#options;
         const number = values === undefined ? ++this.#written : this.#below(values);
-        const drawn = isText ? `${number} ` : number;
+        const drawn = isString ? `${number} ` : number;
         if (this.#recent.push(drawn) > 3) this.#recent.shift();
         return drawn;
       },
@@ -124,25 +129,25 @@ class Simulation {
     });
     this.#record('invoke', process, f, value);
     this.#invoked++;
-    this.#flights.set(process, { f, value, process, answer: undefined });
+    this.#pending.set(process, { f, value, process, answer: undefined });
   }
 
-  #call({ f, value, process }: Flight): Answer | undefined {
+  #call({ f, value, process }: PendingCall): CallResponse | undefined {
     return this.#object.call(f, value, process);
   }
 
-  #complete({ f, process }: Flight, { type, value, applied }: Answer): void {
+  #complete({ f, process }: PendingCall, { type, value, applied }: CallResponse): void {
     this.#record(type, process, f, value, applied);
-    this.#flights.delete(process);
+    this.#pending.delete(process);
   }
 
-  #crash(slot: number, flight: Flight): void {
-    const { f, value, process } = flight;
+  #crash(slot: number, call: PendingCall): void {
+    const { f, value, process } = call;
     // Some clients get no response at all, so their invocation has no completion event.
     if (this.#random() < 0.8) this.#record('info', process, f, value);
-    this.#flights.delete(process);
+    this.#pending.delete(process);
     this.#processes[slot] = process + this.#options.processes;
-    if (flight.answer === undefined) this.#ghosts.push(flight);
+    if (call.answer === undefined) this.#crashedCalls.push(call);
   }
 
   #record(
@@ -170,7 +175,7 @@ class Simulation {
 }
 
 /** Converts operations back to events. Failed operations are not included. */
-export function eventsOf(operations: readonly Operation[]): readonly HistoryEvent[] {
+export function toEvents(operations: readonly Operation[]): readonly HistoryEvent[] {
   const events: Omit<HistoryEvent, 'index'>[] = [];
   for (const { process, f, input, output, outcome, applied, ...at } of operations) {
     events[at.invoke] = { time: at.invokeTime, type: 'invoke', process, f, value: input };

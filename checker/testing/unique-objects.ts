@@ -35,7 +35,7 @@ type Apply = (f: string, input: Json, process: number) => Effect | undefined;
  * random point between its invocation and its completion; a crashed one at any later time, or
  * never.
  */
-export function objectHistory(options: ObjectHistoryOptions): readonly Operation[] {
+export function generateObjectHistory(options: ObjectHistoryOptions): readonly Operation[] {
   const random = mulberry32(options.seed);
   const below = (bound: number): number => Math.floor(random() * bound);
   const events = damageOrder(simulate(options, random, below), options, below);
@@ -55,16 +55,16 @@ function simulate(
 ): HistoryEvent[] {
   const { kind, crashRate, operations } = options;
   const events: HistoryEvent[] = [];
-  const apply = objectOf(options, random, below);
+  const apply = createObject(options, random, below);
   const holds = new Map<number, number>();
   const processes = Array.from({ length: options.processes }, (_, i) => i);
-  interface Flight {
+  interface PendingCall {
     readonly f: string;
     readonly value: Json;
     effect: Effect | undefined;
   }
-  const flights = new Map<number, Flight>();
-  const ghosts: (Flight & { readonly process: number })[] = [];
+  const pending = new Map<number, PendingCall>();
+  const crashedCalls: (PendingCall & { readonly process: number })[] = [];
   let invoked = 0;
   let written = 0;
   let idle = 0;
@@ -72,55 +72,55 @@ function simulate(
     events.push({ index: events.length, time: events.length, type, process, f, value });
     idle = 0;
   };
-  while ((invoked < operations || flights.size > 0) && idle++ < 40) {
+  while ((invoked < operations || pending.size > 0) && idle++ < 40) {
     const slot = below(processes.length);
     const process = defined(processes[slot], 'a slot');
-    const flight = flights.get(process);
-    if (flight === undefined) {
+    const call = pending.get(process);
+    if (call === undefined) {
       if (invoked >= operations) continue;
       invoked++;
       // Lock clients mostly release only a lock that they hold.
       const held = (holds.get(process) ?? 0) > 0;
       const lockRate = held ? 0.3 : kind === 'mutex' ? 0.6 : 0.95;
       const isPut = random() < (isLock(kind) ? lockRate : (options.putRate ?? 0.5));
-      const f = nameOf(kind, isPut);
+      const f = functionName(kind, isPut);
       const value = isPut && !isLock(kind) ? ++written : null;
       record('invoke', process, f, value);
-      flights.set(process, { f, value, effect: undefined });
+      pending.set(process, { f, value, effect: undefined });
     } else if (random() < crashRate / 2) {
-      if (random() < 0.8) record('info', process, flight.f, flight.value);
-      flights.delete(process);
+      if (random() < 0.8) record('info', process, call.f, call.value);
+      pending.delete(process);
       processes[slot] = process + options.processes;
-      if (flight.effect === undefined) ghosts.push({ ...flight, process });
-    } else if (flight.effect === undefined) {
-      flight.effect = apply(flight.f, flight.value, process);
-      if (flight.effect === undefined && isLock(kind) && random() < 0.3) {
-        record('fail', process, flight.f, flight.value);
-        flights.delete(process);
+      if (call.effect === undefined) crashedCalls.push({ ...call, process });
+    } else if (call.effect === undefined) {
+      call.effect = apply(call.f, call.value, process);
+      if (call.effect === undefined && isLock(kind) && random() < 0.3) {
+        record('fail', process, call.f, call.value);
+        pending.delete(process);
       }
     } else {
-      const { output } = flight.effect;
-      record('ok', process, flight.f, flight.value === null ? output : flight.value);
-      const isAcquire = flight.f === 'acquire';
+      const { output } = call.effect;
+      record('ok', process, call.f, call.value === null ? output : call.value);
+      const isAcquire = call.f === 'acquire';
       holds.set(process, Math.max(0, (holds.get(process) ?? 0) + (isAcquire ? 1 : -1)));
-      flights.delete(process);
+      pending.delete(process);
     }
-    if (ghosts.length > 0 && random() < 0.1) {
-      const [ghost] = ghosts.splice(below(ghosts.length), 1);
-      if (ghost !== undefined && random() < 0.7) apply(ghost.f, ghost.value, ghost.process);
+    if (crashedCalls.length > 0 && random() < 0.1) {
+      const [crashed] = crashedCalls.splice(below(crashedCalls.length), 1);
+      if (crashed !== undefined && random() < 0.7) apply(crashed.f, crashed.value, crashed.process);
     }
   }
   return events;
 }
 
-function nameOf(kind: ObjectKind, isPut: boolean): string {
+function functionName(kind: ObjectKind, isPut: boolean): string {
   if (isLock(kind)) return isPut ? 'acquire' : 'release';
   if (kind === 'stack') return isPut ? 'push' : 'pop';
   return isPut ? 'enqueue' : 'dequeue';
 }
 
 /** Creates the simulated object. With `damages`, a lock sometimes admits a second holder. */
-function objectOf(
+function createObject(
   { kind, damages }: ObjectHistoryOptions,
   random: () => number,
   below: (bound: number) => number,

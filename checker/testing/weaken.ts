@@ -13,7 +13,7 @@ export function weaken(operation: Operation, model: Model): readonly Operation[]
  *
  * @param also - the id of one more operation to weaken
  */
-export function historyOf(
+export function counterexampleHistory(
   { operations }: Counterexample,
   model: Model,
   also?: number,

@@ -21,7 +21,7 @@ export interface Anomaly {
 }
 
 /** The evidence for an anomaly that is not a cycle. */
-export type Example = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
+export type AnomalyEvidence = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
 
 /** Returns true if the level forbids the anomaly. */
 export function refutes(anomaly: Anomaly, level: Level): boolean {
@@ -29,38 +29,38 @@ export function refutes(anomaly: Anomaly, level: Level): boolean {
 }
 
 /** Returns the index of the weakest level that an anomaly violates. Lower is more severe. */
-export function rankOf(anomaly: Pick<Anomaly, 'refutes'>): number {
+export function severityRank(anomaly: Pick<Anomaly, 'refutes'>): number {
   return LEVELS.findIndex((level) => anomaly.refutes.includes(level));
 }
 
 /** Orders anomaly examples by severity, then by having a common name, then by brevity. */
-export function byWorth(a: Anomaly, b: Anomaly): number {
+export function compareExamples(a: Anomaly, b: Anomaly): number {
   const byName = Number(a.knownAs === undefined) - Number(b.knownAs === undefined);
-  return rankOf(a) - rankOf(b) || byName || lengthOf(a) - lengthOf(b);
+  return severityRank(a) - severityRank(b) || byName || explanationLength(a) - explanationLength(b);
 }
 
-function lengthOf({ sentences, reasons = [] }: Anomaly): number {
+function explanationLength({ sentences, reasons = [] }: Anomaly): number {
   return sentences.length + 2 * reasons.length;
 }
 
 /** An edge of a dependency cycle: transaction `from` must precede transaction `to`. */
 export type Step =
-  | (Pair &
-      Ordered & {
+  | (TransactionPair &
+      WriteOrderEvidence & {
         readonly type: 'write-write';
         readonly key: number;
         /** The value that `from` wrote, and the value that `to` wrote later. */
         readonly before: number;
         readonly after: number;
       })
-  | (Pair & {
+  | (TransactionPair & {
       readonly type: 'write-read';
       readonly key: number;
       /** The value that `from` wrote and `to` read. */
       readonly before: number;
     })
-  | (Pair &
-      Ordered & {
+  | (TransactionPair &
+      WriteOrderEvidence & {
         readonly type: 'read-write';
         readonly key: number;
         /** For registers: the value that `from` read, unless it was nil. */
@@ -68,17 +68,17 @@ export type Step =
         /** The value that `to` wrote and `from` did not see. */
         readonly after: number;
       })
-  | (Pair & { readonly type: 'session' })
-  | (Pair & { readonly type: 'real-time' });
+  | (TransactionPair & { readonly type: 'session' })
+  | (TransactionPair & { readonly type: 'real-time' });
 
 /** An edge that depends on the order of two writes. */
-interface Ordered {
+interface WriteOrderEvidence {
   /** If no read reveals the order: the cycle that would arise if `after` were written first. */
   readonly otherwise?: readonly Step[] | undefined;
 }
 
 /** The rows of two transactions. */
-interface Pair {
+interface TransactionPair {
   readonly from: number;
   readonly to: number;
 }

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { TransactionHistory } from './history.ts';
 import { type Level, LEVELS } from './levels.ts';
 import { decideIsolation, type IsolationOptions, type IsolationResult } from './result.ts';
-import { Meter, runTask } from './task.ts';
+import { WorkMeter, runTask } from './task.ts';
 import { simulateDatabase } from './testing/database.ts';
-import { drawAtomicRun, drawing } from './testing/draw-history.ts';
+import { drawAtomicRun, randomIntegers } from './testing/draw-history.ts';
 import {
-  historyOf,
-  OBJECTS,
-  shortly,
+  buildHistory,
+  KEY_TYPES,
+  parseTransactions,
   type SmallStep,
   type SmallTransaction,
 } from './testing/small-history.ts';
@@ -53,26 +53,26 @@ function ring(length: number): readonly SmallTransaction[] {
   );
 }
 
-test.each(OBJECTS)(
+test.each(KEY_TYPES)(
   '%s: the isolation checker decides a small history even if the budget has already ended',
   (objects) => {
-    const history = historyOf(shortly(['ax1', 'ax2', 'rx1']), objects);
+    const history = buildHistory(parseTransactions(['ax1', 'ax2', 'rx1']), objects);
     const result = decide(history, 'strict-serializable', { slicesMax: 0 });
     expect(result).toMatchObject({ valid: false, strongest: ['strong-session-serializable'] });
     expect(result.unknownReasons).toBeUndefined();
   },
 );
 
-test.each(OBJECTS)(
+test.each(KEY_TYPES)(
   '%s: a cancelled isolation check ends promptly and reports only proven verdicts',
   (objects) => {
-    const aborted = shortly(['!az1', 'rz1']).map((its) => ({
-      ...its,
-      process: its.process + 1e6,
-      invoke: its.invoke - 10,
-      complete: its.complete - 10,
+    const aborted = parseTransactions(['!az1', 'rz1']).map((txn) => ({
+      ...txn,
+      process: txn.process + 1e6,
+      invoke: txn.invoke - 10,
+      complete: txn.complete - 10,
     }));
-    const history = historyOf([...aborted, ...ring(40_000)], objects);
+    const history = buildHistory([...aborted, ...ring(40_000)], objects);
     const full = decide(history, 'serializable');
     const verdicts = new Set<string>();
     for (let slicesMax = 0; slicesMax < full.slices; slicesMax += 25) {
@@ -91,11 +91,11 @@ test.each(OBJECTS)(
 
 test('the requested isolation level is decided before other levels use up the budget', () => {
   const load = { seed: 1, transactions: 6000, processes: 30, keys: 300, tail: 1 };
-  const run = simulateDatabase('snapshot-isolation', load).map((its, i) => ({
-    ...its,
+  const run = simulateDatabase('snapshot-isolation', load).map((txn, i) => ({
+    ...txn,
     process: i,
   }));
-  const history = historyOf(run, 'registers');
+  const history = buildHistory(run, 'registers');
   const { valid, levels } = decide(history, 'snapshot-isolation', { slicesMax: 30 });
   expect(valid).toBe(true);
   expect(levels['strict-serializable']).toBe(false);
@@ -103,14 +103,14 @@ test('the requested isolation level is decided before other levels use up the bu
 
 test('an easy proof of a stronger isolation level decides a requested level that is hard to prove', () => {
   const run = drawAtomicRun(1, { transactions: 10_000, processes: 60, keys: 5 });
-  const result = decide(historyOf(run, 'registers'), 'serializable', { slicesMax: 60 });
+  const result = decide(buildHistory(run, 'registers'), 'serializable', { slicesMax: 60 });
   expect(result).toMatchObject({ valid: true, strongest: ['strict-serializable'] });
   expect(result.slices).toBeLessThan(60);
 });
 
 test('an isolation level is unknown if its search needs more than memoryBytesMax', () => {
   const run = drawAtomicRun(1, { transactions: 2000, processes: 30, keys: 5 });
-  const history = historyOf(run, 'registers');
+  const history = buildHistory(run, 'registers');
   expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 24 }).valid).toBe(true);
   expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 12 })).toMatchObject({
     valid: 'unknown',
@@ -129,8 +129,11 @@ test.each([
       ...range(30_000, (i) => append(side, i)),
       ['r', `${1 - side}-29999`, []],
     ]);
-    for (const objects of OBJECTS) {
-      const { anomalies, slices } = decide(historyOf(concurrent(sides), objects), 'serializable');
+    for (const objects of KEY_TYPES) {
+      const { anomalies, slices } = decide(
+        buildHistory(concurrent(sides), objects),
+        'serializable',
+      );
       expect(anomalies).toMatchObject([{ knownAs: 'write skew' }]);
       expect(slices).toBeGreaterThan(5);
       expect(slices).toBeLessThan(100);
@@ -152,7 +155,7 @@ test('an anomaly whose proof chains 4,000 write orders has a short description',
   firsts[0] = [write('k0', 1), write('link0', 1)];
   firsts[depth]?.push(read(`link${depth}`));
   const result = decide(
-    historyOf(concurrent([...firsts, ...seconds]), 'registers'),
+    buildHistory(concurrent([...firsts, ...seconds]), 'registers'),
     'serializable',
   );
   expect(result.anomalies).toMatchObject([{ name: 'G-single' }]);
@@ -160,17 +163,17 @@ test('an anomaly whose proof chains 4,000 write orders has a short description',
 });
 
 test('the description of a very long dependency cycle omits its middle edges', () => {
-  const [anomaly] = decide(historyOf(ring(5000), 'lists'), 'serializable').anomalies;
+  const [anomaly] = decide(buildHistory(ring(5000), 'lists'), 'serializable').anomalies;
   expect(anomaly).toMatchObject({ name: 'G2-item', omittedEdges: 4800 });
   expect([anomaly?.edges.length, anomaly?.sentences.length]).toEqual([200, 200]);
   expect(anomaly?.sentences.at(-1)).toMatch(/before T1 appended/);
 });
 
 test('the incremental merge sort is stable across its sorted runs', () => {
-  const below = drawing(1);
+  const below = randomIntegers(1);
   const items = range(70_000, (index) => ({ index, rank: below(1000) }));
   const byRank = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;
-  const sorted = runTask(new Meter().sort(items, byRank));
+  const sorted = runTask(new WorkMeter().sort(items, byRank));
   expect(sorted.map(({ index }) => index)).toEqual(
     items.toSorted(byRank).map(({ index }) => index),
   );

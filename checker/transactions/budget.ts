@@ -21,7 +21,7 @@ export interface TransactionOptions {
 const GRACE_SLICES = 24;
 
 /** The limits that the caller has set for one check. */
-export class Budget {
+export class IsolationBudget {
   /** True once the caller's `isOver` has returned true. */
   isOver = false;
   /** Whether the caller can cancel the check. */

@@ -2,7 +2,7 @@ import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
 import { APPEND, COMMITTED, CRASHED, NEVER, UNREAD, type TransactionHistory } from './history.ts';
-import { APPEND_TO, isRead, SINGLE, type StepBuffer, W } from './step-buffer.ts';
+import { VERB_APPEND, isRead, SINGLE, type StepBuffer, VERB_W } from './step-buffer.ts';
 import { VersionStore } from './versions.ts';
 
 /** A transaction history that can also decode its original keys and values. */
@@ -107,8 +107,8 @@ export class TransactionBuilder {
       appended: this.appended,
       versions: this.#versions.all,
       keys: keys.length,
-      nameOfKey: (key) => nameOf(keyAt(key)),
-      nameOfValue: (value) => nameOf(values.value(value)),
+      nameOfKey: (key) => formatValue(keyAt(key)),
+      nameOfValue: (value) => formatValue(values.value(value)),
       nameOfProcess,
       values,
       keyAt,
@@ -117,11 +117,11 @@ export class TransactionBuilder {
   }
 
   #write(verb: number, value: number): string | undefined {
-    const isAppend = verb === APPEND_TO;
-    if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED;
+    const isAppend = verb === VERB_APPEND;
+    if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED_TYPES_MESSAGE;
     if (!isAppend && value === NULL)
       return 'a write has no value (nil is reserved for absent keys)';
-    this.#hasElleWrites ||= isAppend || verb === W;
+    this.#hasElleWrites ||= isAppend || verb === VERB_W;
     this.#columns.version.push(APPEND);
     this.#columns.detail.push(this.appended.push(value) - 1);
     return undefined;
@@ -130,16 +130,16 @@ export class TransactionBuilder {
   #read(key: number, value: number, length: number, elements: number[]): string | undefined {
     const { detail, version } = this.#columns;
     if (length !== SINGLE) {
-      if ((this.hasRegisters ??= false)) return MIXED;
-      version.push(this.#versions.place(key, elements, value, length));
+      if ((this.hasRegisters ??= false)) return MIXED_TYPES_MESSAGE;
+      version.push(this.#versions.intern(key, elements, value, length));
       detail.push(length);
     } else if (value === NULL) {
-      version.push(this.#versions.place(key, elements, 0, 0));
+      version.push(this.#versions.intern(key, elements, 0, 0));
       detail.push(0);
     } else if ((this.hasRegisters ??= true)) {
       version.push(this.#versions.add(key, [value]));
       detail.push(1);
-    } else return `a read returned ${nameOf(this.#values.value(value))}, expected a list`;
+    } else return `a read returned ${formatValue(this.#values.value(value))}, expected a list`;
     return undefined;
   }
 
@@ -151,10 +151,10 @@ export class TransactionBuilder {
   }
 }
 
-const MIXED = 'the history mixes lists and registers';
+const MIXED_TYPES_MESSAGE = 'the history mixes lists and registers';
 
 /** Formats a value. A string is quoted only if it would otherwise look like another value. */
-function nameOf(value: Json): string {
+function formatValue(value: Json): string {
   if (value === null) return 'nil';
   const isBare = typeof value === 'string' && !/^(?:-?\d|["[{]|(?:true|false|nil|)$)/.test(value);
   return isBare ? value : canonicalJson(value);

@@ -9,12 +9,12 @@ const [COLON, BACKSLASH, CLOSE_LIST] = [0x3a, 0x5c, 0x5d];
 const DIGITS_MAX = 15;
 const TIME_DIGITS_MAX = 19;
 
-function flagsOf(isSet: (character: string) => boolean): Uint8Array {
+function buildByteTable(isSet: (character: string) => boolean): Uint8Array {
   return Uint8Array.from({ length: 256 }, (_, byte) => Number(isSet(String.fromCharCode(byte))));
 }
 
-const IN_KEYWORD = flagsOf((character) => /[\w.*+!?<>=/-]/.test(character));
-const ENDS_TOKEN = flagsOf((character) => ' ,]}'.includes(character));
+const IN_KEYWORD = buildByteTable((character) => /[\w.*+!?<>=/-]/.test(character));
+const ENDS_TOKEN = buildByteTable((character) => ' ,]}'.includes(character));
 
 /**
  * Reads simple JSON or EDN tokens from bytes: integers, ASCII strings without escapes, keywords,
@@ -36,12 +36,14 @@ export class ByteCursor {
     this.#values = values;
     this.#isEdn = isEdn;
     const encoder = new TextEncoder();
-    this.#literals = [isEdn ? 'nil' : 'null', 'true', 'false'].map((word) => encoder.encode(word));
+    this.#literals = [isEdn ? 'nil' : 'null', 'true', 'false'].map((token) =>
+      encoder.encode(token),
+    );
     this.#literalIds = [NULL, values.boolean(true), values.boolean(false)];
   }
 
   /** Encodes a name as a token: a keyword in EDN, a string in JSON. */
-  spell(name: string): Uint8Array {
+  encodeToken(name: string): Uint8Array {
     return new TextEncoder().encode(this.#isEdn ? `:${name}` : `"${name}"`);
   }
 
@@ -50,17 +52,17 @@ export class ByteCursor {
     if (this.#startsWith(prefix)) this.at += prefix.length;
   }
 
-  word(word: Uint8Array): boolean {
-    if (!this.#startsWith(word)) return false;
-    const end = this.at + word.length;
-    if (word[0] !== QUOTE && ENDS_TOKEN[this.bytes[end] as number] === 0) return false;
+  token(token: Uint8Array): boolean {
+    if (!this.#startsWith(token)) return false;
+    const end = this.at + token.length;
+    if (token[0] !== QUOTE && ENDS_TOKEN[this.bytes[end] as number] === 0) return false;
     this.at = end;
     return true;
   }
 
   /** Consumes the next token if it is in the list. Returns its index, or -1. */
-  oneOf(words: readonly Uint8Array[]): number {
-    for (let i = 0; i < words.length; i++) if (this.word(words[i] as Uint8Array)) return i;
+  oneOf(tokens: readonly Uint8Array[]): number {
+    for (let i = 0; i < tokens.length; i++) if (this.token(tokens[i] as Uint8Array)) return i;
     return -1;
   }
 
@@ -119,7 +121,7 @@ export class ByteCursor {
    * Reads the scalars of an opened list into `ids`, and consumes the closing bracket. Returns the
    * index after the last scalar, or -1.
    */
-  atomsInto(ids: number[], offset: number): number {
+  readAtoms(ids: number[], offset: number): number {
     const { bytes } = this;
     const separator = this.#isEdn ? SPACE : COMMA;
     let count = offset;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Level } from './levels.ts';
-import { checkText, linesOf, shortly } from './testing/small-history.ts';
+import { checkText, toJsonLines, parseTransactions } from './testing/small-history.ts';
 import { verifyCycle } from './verify-cycle.ts';
 
 interface Case {
@@ -156,7 +156,7 @@ const CASES: readonly Case[] = [
 test.each(CASES)(
   'the isolation checker finds the expected anomalies for $name',
   ({ transactions, anomalies, strongest }) => {
-    const text = linesOf(shortly(transactions, { isConcurrent: true }));
+    const text = toJsonLines(parseTransactions(transactions, { isConcurrent: true }));
     const { history, verdict } = checkText(text);
     expect(verdict.anomalies.map(({ name }) => name)).toEqual(anomalies);
     expect(verdict.strongest).toEqual(strongest);
@@ -167,7 +167,7 @@ test.each(CASES)(
 );
 
 test('a stale read violates strict serializability but not serializability', () => {
-  const { verdict } = checkText(linesOf(shortly(['ax1', 'ax2', 'rx1', 'rx1,2'])));
+  const { verdict } = checkText(toJsonLines(parseTransactions(['ax1', 'ax2', 'rx1', 'rx1,2'])));
   expect(verdict.strongest).toEqual(['strong-session-serializable']);
   expect(verdict.anomalies).toEqual([
     expect.objectContaining({
@@ -197,10 +197,10 @@ test.each([
     ],
   },
 ])('the isolation checker detects the session anomaly $name', ({ name, transactions }) => {
-  const plain = shortly(transactions.map(({ text }) => text));
-  const small = plain.map((its, i) => ({ ...its, process: transactions[i]?.process ?? 0 }));
-  const { verdict } = checkText(linesOf(small));
-  expect(verdict.anomalies.map((its) => its.name)).toContain(name);
+  const plain = parseTransactions(transactions.map(({ text }) => text));
+  const small = plain.map((each, i) => ({ ...each, process: transactions[i]?.process ?? 0 }));
+  const { verdict } = checkText(toJsonLines(small));
+  expect(verdict.anomalies.map((each) => each.name)).toContain(name);
   expect(verdict.levels).toMatchObject({
     serializable: true,
     'strong-session-snapshot-isolation': false,
@@ -208,7 +208,7 @@ test.each([
 });
 
 test('the cycle verifier rejects edges that the history does not support', () => {
-  const text = linesOf(shortly(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
+  const text = toJsonLines(parseTransactions(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
   const { history, verdict } = checkText(text);
   const [first, second] = verdict.anomalies[0]?.cycle ?? [];
   if (first === undefined || second === undefined)
@@ -224,11 +224,16 @@ test('the cycle verifier rejects edges that the history does not support', () =>
 
 test('a key with 20,000 unread appends is checked without a quadratic blowup', () => {
   const appends = Array.from({ length: 20_000 }, (_, i) => `ax${i + 1}`);
-  const { verdict } = checkText(linesOf(shortly(['rx', ...appends], { isConcurrent: true })));
+  const { verdict } = checkText(
+    toJsonLines(parseTransactions(['rx', ...appends], { isConcurrent: true })),
+  );
   expect(verdict.strongest).toEqual(['strict-serializable']);
 });
 
 test('session order continues across a crashed transaction of the same process', () => {
-  const small = shortly(['ax1', '?ay1', 'rx ry1']).map((its) => ({ ...its, process: 1 }));
-  expect(checkText(linesOf(small)).verdict.strongest).toEqual(['serializable']);
+  const small = parseTransactions(['ax1', '?ay1', 'rx ry1']).map((each) => ({
+    ...each,
+    process: 1,
+  }));
+  expect(checkText(toJsonLines(small)).verdict.strongest).toEqual(['serializable']);
 });

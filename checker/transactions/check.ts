@@ -1,13 +1,13 @@
 import type { Anomaly } from './anomaly.ts';
-import { Budget, type TransactionOptions } from './budget.ts';
-import type { Context } from './context.ts';
+import { IsolationBudget, type TransactionOptions } from './budget.ts';
+import type { CheckContext } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
 import { Findings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
 import { inferLists } from './lists/check.ts';
 import { inferRegisters } from './registers/check.ts';
-import { Meter, runTask, type Task } from './task.ts';
+import { WorkMeter, runTask, type Task } from './task.ts';
 import { type RepeatedValueError, WriteIndex } from './writes.ts';
 
 export type { TransactionOptions };
@@ -38,20 +38,22 @@ export function checkTransactions(
   history: TransactionHistory,
   options: TransactionOptions = {},
 ): TransactionVerdict | RepeatedValueError {
-  return runTask(decideTransactions(history, new Budget(options), options.wanted));
+  return runTask(decideTransactions(history, new IsolationBudget(options), options.wanted));
 }
 
 /** Like `checkTransactions`, but yields regularly. */
 export function* decideTransactions(
   history: TransactionHistory,
-  budget: Budget,
+  budget: IsolationBudget,
   wanted: Level | undefined,
 ): Task<TransactionVerdict | RepeatedValueError> {
   const findings = new Findings();
-  const error = yield* budget.run(check({ history, meter: new Meter(), budget, findings }, wanted));
+  const error = yield* budget.run(
+    check({ history, meter: new WorkMeter(), budget, findings }, wanted),
+  );
   if (error !== undefined) return error;
   const levels = Object.fromEntries(LEVELS.map((level) => [level, findings.verdict(level)]));
-  const kept = LEVELS.filter((level) => levels[level] === true);
+  const satisfied = LEVELS.filter((level) => levels[level] === true);
   const reasons = LEVELS.filter((level) => levels[level] === undefined).map(
     (level) => [level, findings.unknownReason(level)] as const,
   );
@@ -61,7 +63,9 @@ export function* decideTransactions(
   return {
     levels: levels as TransactionVerdict['levels'],
     ...(reasons.length > 0 && { unknownReasons: Object.fromEntries(reasons) }),
-    strongest: kept.filter((level) => !kept.some((its) => its !== level && includes(its, level))),
+    strongest: satisfied.filter(
+      (level) => !satisfied.some((other) => other !== level && includes(other, level)),
+    ),
     anomalies: findings.examples,
     committed,
     crashed,
@@ -69,7 +73,10 @@ export function* decideTransactions(
   };
 }
 
-function* check(context: Context, wanted: Level | undefined): Task<RepeatedValueError | undefined> {
+function* check(
+  context: CheckContext,
+  wanted: Level | undefined,
+): Task<RepeatedValueError | undefined> {
   const { findings, history, meter } = context;
   for (const level of history.lacksRealTime === true ? LEVELS.filter(needsRealTime) : []) {
     findings.leaveUndecided(level, 'no-real-time');

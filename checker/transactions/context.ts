@@ -1,12 +1,12 @@
-import type { Budget } from './budget.ts';
+import type { IsolationBudget } from './budget.ts';
 import type { Findings } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import type { Meter } from './task.ts';
+import type { WorkMeter } from './task.ts';
 
 /** The state that all phases of one isolation check share. */
-export interface Context {
+export interface CheckContext {
   readonly history: TransactionHistory;
-  readonly meter: Meter;
-  readonly budget: Budget;
+  readonly meter: WorkMeter;
+  readonly budget: IsolationBudget;
   readonly findings: Findings;
 }

@@ -1,18 +1,18 @@
 import { SESSION } from './edges.ts';
-import { INNER, type Graph } from './graph.ts';
-import { HEAVY, type Meter, type Task } from './task.ts';
+import { START_TO_COMMIT, type Graph } from './graph.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** An edge of a cycle between two transaction nodes. */
-export interface Link {
+export interface CycleEdge {
   readonly from: number;
   readonly to: number;
   readonly kind: number;
 }
 
 /** Merges each sequence of consecutive session edges of a cycle into one edge. */
-export function* withSessionsJoined<T extends Link>(
+export function* mergeSessionEdges<T extends CycleEdge>(
   cycle: readonly T[],
-  meter: Meter,
+  meter: WorkMeter,
 ): Task<readonly T[]> {
   const links: T[] = [];
   yield* meter.each(cycle.length, 1, (i) => {
@@ -38,27 +38,27 @@ const EDGES_MAX = 30_000_000;
  * @param starts - transactions such that every cycle passes through the start of one
  * @returns undefined if no cycle has two or more transactions
  */
-export function* shortestCycle(
+export function* findShortestCycle(
   graph: Graph,
   component: Int32Array,
   transactions: number,
   starts: readonly number[],
-  meter: Meter,
-): Task<readonly Link[] | undefined> {
-  const search = new Search(graph, component, transactions, meter);
-  let best: readonly Link[] | undefined;
+  meter: WorkMeter,
+): Task<readonly CycleEdge[] | undefined> {
+  const search = new BreadthFirstCycleSearch(graph, component, transactions, meter);
+  let best: readonly CycleEdge[] | undefined;
   for (const start of starts) {
-    if (best !== undefined && (search.looked > EDGES_MAX || best.length === 2)) break;
+    if (best !== undefined && (search.edgesExamined > EDGES_MAX || best.length === 2)) break;
     best = (yield* search.from(start << graph.shift, best?.length ?? Infinity)) ?? best;
   }
   return best;
 }
 
-class Search {
+class BreadthFirstCycleSearch {
   readonly #graph: Graph;
   readonly #component: Int32Array;
   readonly #transactions: number;
-  readonly #meter: Meter;
+  readonly #meter: WorkMeter;
   readonly #distance: Int32Array;
   /** The number of the search that last set each node's distance. */
   readonly #search: Int32Array;
@@ -66,10 +66,10 @@ class Search {
   readonly #edge: Int32Array;
   readonly #before: Int32Array;
   /** The number of edges examined so far. */
-  looked = 0;
+  edgesExamined = 0;
   #searches = 0;
 
-  constructor(graph: Graph, component: Int32Array, transactions: number, meter: Meter) {
+  constructor(graph: Graph, component: Int32Array, transactions: number, meter: WorkMeter) {
     this.#meter = meter;
     this.#graph = graph;
     this.#component = component;
@@ -81,14 +81,15 @@ class Search {
   }
 
   /** Returns the shortest cycle through `start` that has fewer than `limit` transactions. */
-  *from(start: number, limit: number): Task<readonly Link[] | undefined> {
+  *from(start: number, limit: number): Task<readonly CycleEdge[] | undefined> {
     const search = ++this.#searches;
     let reached = [start];
     for (let distance = 0; reached.length > 0 && distance < limit; distance++) {
       const frontier = { start, limit, distance, reached, further: [] };
       // Edges that lead to no other transaction have length 0, so `reached` grows during this loop.
       for (let i = 0; i < reached.length; i++) {
-        if (this.#meter.spend(HEAVY + this.#expand(reached[i] as number, frontier))) yield;
+        if (this.#meter.spend(HEAVY_STEP_COST + this.#expand(reached[i] as number, frontier)))
+          yield;
       }
       // No node that is reached later can shorten the cycle.
       if (this.#search[start] === search && this.#distance[start] === distance + 1) {
@@ -110,7 +111,7 @@ class Search {
     for (let edge = first; edge < end; edge++) {
       const target = to[edge] as number;
       if (this.#component[target] !== this.#component[start]) continue;
-      const isFree = kind[edge] === INNER || target >> shift >= this.#transactions;
+      const isFree = kind[edge] === START_TO_COMMIT || target >> shift >= this.#transactions;
       const targetDistance = distance + Number(!isFree);
       if (targetDistance >= limit) continue;
       const isKnown = this.#search[target] === search;
@@ -121,17 +122,17 @@ class Search {
       this.#before[target] = node;
       if (target !== start) (isFree ? reached : further).push(target);
     }
-    this.looked += end - first;
+    this.edgesExamined += end - first;
     return end - first;
   }
 
-  *#links(start: number): Task<readonly Link[]> {
+  *#links(start: number): Task<readonly CycleEdge[]> {
     const { kind, shift } = this.#graph;
-    const links: Link[] = [];
+    const links: CycleEdge[] = [];
     let to = start >> shift;
     let node = start;
     do {
-      if (this.#meter.spend(HEAVY)) yield;
+      if (this.#meter.spend(HEAVY_STEP_COST)) yield;
       const type = kind[this.#edge[node] as number] as number;
       node = this.#before[node] as number;
       const from = node >> shift;

@@ -1,15 +1,15 @@
-import type { Context } from './context.ts';
-import type { Core } from './core.ts';
-import { CycleFinder, type StepOf } from './find-cycles.ts';
+import type { CheckContext } from './context.ts';
+import type { CyclicSubgraph } from './cyclic-subgraph.ts';
+import { CycleFinder, type StepResolver } from './find-cycles.ts';
 import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
 import type { SearchLimit } from './search/order-writes.ts';
-import { Meter, type Task } from './task.ts';
+import { WorkMeter, type Task } from './task.ts';
 
 /** The result of dependency inference, on lists or on registers. */
-export interface Inference {
+export interface InferredDependencies {
   /** The cyclic subgraph of the known dependencies. */
-  readonly core: Core | undefined;
-  readonly stepOf: StepOf;
+  readonly core: CyclicSubgraph | undefined;
+  readonly stepOf: StepResolver;
   /** The number of transactions that take part in a search. */
   readonly searched: number;
   /** Returns true if cycle detection on the known dependencies may leave a level undecided. */
@@ -23,7 +23,7 @@ export interface Inference {
 /** The step limit of a short search: a base amount plus an amount per transaction. */
 const [STEPS_MIN, STEPS_PER_TRANSACTION] = [20_000_000, 2000];
 /** Without a caller's budget, the requested level gets this multiple of the short step limit. */
-const WANTED_FACTOR = 10;
+const REQUESTED_LEVEL_STEP_FACTOR = 10;
 
 /**
  * Decides the requested level first, with the whole budget, and the others with a short search.
@@ -33,7 +33,11 @@ const WANTED_FACTOR = 10;
  * long search for the requested level. The remaining levels wait until that search has ended or has
  * exceeded the short step limit.
  */
-export function* decideLevels(context: Context, inference: Inference, wanted?: Level): Task {
+export function* decideLevels(
+  context: CheckContext,
+  inference: InferredDependencies,
+  wanted?: Level,
+): Task {
   const { budget, findings, history } = context;
   const { core, needsSearch, stepOf } = inference;
   const cycles = core && new CycleFinder(context, core, stepOf);
@@ -61,7 +65,7 @@ export function* decideLevels(context: Context, inference: Inference, wanted?: L
     while (findings.isOpen(level) && task.next().done !== true) yield;
   }
   function* searchBriefly(some: readonly Level[]): Task {
-    for (const level of some) yield* search(level, { meter: new Meter(), stepsMax });
+    for (const level of some) yield* search(level, { meter: new WorkMeter(), stepsMax });
   }
   function* decideStronger(): Task {
     for (const level of levels) {
@@ -75,8 +79,11 @@ export function* decideLevels(context: Context, inference: Inference, wanted?: L
   const remaining = searchBriefly(others.filter((level) => !isStronger(level)));
   if (first !== undefined) {
     if (cycles === undefined || (yield* cycles.check(first)) === undefined) onAcyclic(first);
-    const meter = new Meter();
-    const limit = { meter, stepsMax: budget.isCancellable ? Infinity : WANTED_FACTOR * stepsMax };
+    const meter = new WorkMeter();
+    const limit = {
+      meter,
+      stepsMax: budget.isCancellable ? Infinity : REQUESTED_LEVEL_STEP_FACTOR * stepsMax,
+    };
     for (const _ of search(first, limit)) {
       yield;
       if (stronger.next().done === true && meter.steps > stepsMax) remaining.next();

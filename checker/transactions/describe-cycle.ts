@@ -1,19 +1,22 @@
 import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
-import { describeDoubt, describeKey } from './describe.ts';
+import { describeUnknownOutcome, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
-import { classify, everydayName, fromMissed } from './names.ts';
-import { HEAVY, type Meter, type Task } from './task.ts';
+import { classify, commonName, rotateToAntiDependency } from './names.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The maximum number of write orders to justify in a report. The verifier replays all of them. */
 const REASONS_MAX = 8;
 /** Descriptions omit the middle of longer cycles. The verifier replays all edges. */
 const [EDGES_MAX, REASON_EDGES_MAX] = [200, 12];
 
-type NameOf = (transaction: number) => string;
+type TransactionNamer = (transaction: number) => string;
 
 /** Returns the edges to describe: all of them, or the first and last ones of a long cycle. */
-export function describedEdges(cycle: readonly Step[], max: number = EDGES_MAX): readonly Step[] {
+export function selectDescribedEdges(
+  cycle: readonly Step[],
+  max: number = EDGES_MAX,
+): readonly Step[] {
   return cycle.length <= max ? cycle : [...cycle.slice(0, max / 2), ...cycle.slice(-max / 2)];
 }
 
@@ -21,21 +24,21 @@ export function describedEdges(cycle: readonly Step[], max: number = EDGES_MAX):
 export function* describeCycle(
   history: TransactionHistory,
   steps: readonly Step[],
-  meter: Meter,
+  meter: WorkMeter,
 ): Task<Anomaly> {
-  const cycle = fromMissed(steps);
+  const cycle = rotateToAntiDependency(steps);
   const numbers = new Map<number, number>();
-  const nameOf: NameOf = (row) => {
+  const nameOf: TransactionNamer = (row) => {
     if (!numbers.has(row)) numbers.set(row, numbers.size + 1);
     return `T${numbers.get(row)}`;
   };
-  const statements = describedEdges(cycle).map((step) => sentenceOf(history, step, nameOf));
+  const statements = selectDescribedEdges(cycle).map((step) => describeEdge(history, step, nameOf));
   const reasons: string[] = [];
   const cycles = new Set([cycle]);
   const unexplained = new Set<string>();
   for (const each of cycles) {
     for (const step of each) {
-      if (meter.spend(HEAVY)) yield;
+      if (meter.spend(HEAVY_STEP_COST)) yield;
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
@@ -57,10 +60,10 @@ export function* describeCycle(
     );
   }
   const { name, refutes } = yield* classify([...cycles], meter);
-  const knownAs = (yield* classify([cycle], meter)).name === name ? everydayName(cycle) : undefined;
+  const knownAs = (yield* classify([cycle], meter)).name === name ? commonName(cycle) : undefined;
   // Read uncommitted allows reads of aborted appends, which are not part of any order.
   const doubtful = name === 'G0' && cycle.find(({ from }) => history.outcome[from] === CRASHED);
-  if (doubtful) reasons.push(describeDoubt(nameOf(doubtful.from)));
+  if (doubtful) reasons.push(describeUnknownOutcome(nameOf(doubtful.from)));
   return {
     name,
     knownAs,
@@ -87,17 +90,17 @@ function describeOrder(
 function describeInline(
   history: TransactionHistory,
   cycle: readonly Step[],
-  nameOf: NameOf,
+  nameOf: TransactionNamer,
 ): string {
-  const parts = describedEdges(cycle, REASON_EDGES_MAX).map((step) =>
-    sentenceOf(history, step, nameOf),
+  const parts = selectDescribedEdges(cycle, REASON_EDGES_MAX).map((step) =>
+    describeEdge(history, step, nameOf),
   );
   const omitted = cycle.length - parts.length;
   if (omitted > 0) parts.splice(parts.length / 2, 0, `… ${omitted} more`);
   return parts.join('; ');
 }
 
-function sentenceOf(history: TransactionHistory, step: Step, nameOf: NameOf): string {
+function describeEdge(history: TransactionHistory, step: Step, nameOf: TransactionNamer): string {
   const { nameOfValue, hasRegisters = false } = history;
   const [from, to] = [nameOf(step.from), nameOf(step.to)];
   const wrote = (value: number): string =>

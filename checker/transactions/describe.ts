@@ -1,4 +1,4 @@
-import type { Example } from './anomaly.ts';
+import type { AnomalyEvidence } from './anomaly.ts';
 import {
   ABORTED,
   APPEND,
@@ -16,17 +16,17 @@ const OPERATIONS_MAX = 40;
 export function describeTransaction(history: TransactionHistory, row: number): string {
   const { begin, end, outcome, process } = history;
   const first = begin[row] as number;
-  const steps = shortened((end[row] as number) - first, OPERATIONS_MAX, (i) =>
+  const steps = abbreviate((end[row] as number) - first, OPERATIONS_MAX, (i) =>
     describeOperation(history, first + i),
   );
-  const its = process[row] as number;
-  const by = its === NO_PROCESS ? '' : `, process ${history.nameOfProcess(its)}`;
-  const fate = outcome[row] === ABORTED ? ' (aborted)' : ' (outcome unknown)';
-  return `${locationOf(history, row)}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
+  const session = process[row] as number;
+  const by = session === NO_PROCESS ? '' : `, process ${history.nameOfProcess(session)}`;
+  const outcomeNote = outcome[row] === ABORTED ? ' (aborted)' : ' (outcome unknown)';
+  return `${formatLocation(history, row)}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : outcomeNote}`;
 }
 
 /** Returns the location of a transaction: `line 7`, or `client-1.jsonl:7` in merged logs. */
-export function locationOf({ fileOf, line }: TransactionHistory, transaction: number): string {
+export function formatLocation({ fileOf, line }: TransactionHistory, transaction: number): string {
   return `${fileOf === undefined ? 'line ' : `${fileOf(transaction)}:`}${line[transaction]}`;
 }
 
@@ -62,7 +62,7 @@ export function describeList(
   values: readonly number[],
   length: number = values.length,
 ): string {
-  return `[${shortened(length, ELEMENTS_MAX, (i) => nameOfValue(values[i] as number)).join(' ')}]`;
+  return `[${abbreviate(length, ELEMENTS_MAX, (i) => nameOfValue(values[i] as number)).join(' ')}]`;
 }
 
 /**
@@ -75,7 +75,7 @@ export function describeReads(
   owner: Int32Array,
   [first, second]: readonly [number, number],
   why: string,
-): Example {
+): AnomalyEvidence {
   const transactions = [...new Set([owner[first] as number, owner[second] as number])];
   const key = describeKey(history, history.key[first] as number);
   const [one, other] = [first, second].map((row) => describeRead(history, row));
@@ -91,14 +91,14 @@ export function describeReads(
  *
  * @param subject - the name of a crashed transaction whose append was read
  */
-export function describeDoubt(subject: string): string {
+export function describeUnknownOutcome(subject: string): string {
   return (
     `the outcome of ${subject} is unknown. If it aborted, a transaction read aborted data (G1a), ` +
     'which also violates read-committed'
   );
 }
 
-function shortened(count: number, max: number, describe: (index: number) => string): string[] {
+function abbreviate(count: number, max: number, describe: (index: number) => string): string[] {
   const range = (first: number, length: number): string[] =>
     Array.from({ length }, (_, i) => describe(first + i));
   if (count <= max) return range(0, count);

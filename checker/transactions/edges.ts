@@ -1,4 +1,4 @@
-import { HEAVY, type Meter, type Task } from './task.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The later transaction overwrote a value that the earlier one wrote. */
 export const WRITE_WRITE = 1;
@@ -15,7 +15,7 @@ export const REAL_TIME = 16;
  * The edge list of a dependency graph. Its nodes are transactions, followed by *junctions*:
  * auxiliary nodes that stand for an edge from each predecessor to each successor.
  */
-export class Edges {
+export class DependencyEdges {
   #from: Int32Array;
   #to: Int32Array;
   #kind: Uint8Array;
@@ -44,7 +44,11 @@ export class Edges {
   }
 
   /** Adds an anti-dependency from each reader to each other writer, using linearly many edges. */
-  *addMissed(readers: readonly number[], writers: readonly number[], meter: Meter): Task {
+  *addAntiDependencies(
+    readers: readonly number[],
+    writers: readonly number[],
+    meter: WorkMeter,
+  ): Task {
     if (readers.length <= 2 || writers.length <= 2) {
       yield* meter.each(readers.length * writers.length, 1, (pair) => {
         const reader = readers[Math.floor(pair / writers.length)] as number;
@@ -64,8 +68,8 @@ export class Edges {
       if (i % writers.length > 0) this.add(junction, junction - 1, READ_WRITE);
     });
     const indexes = new Map<number, number>();
-    yield* meter.each(writers.length, HEAVY, (i) => indexes.set(writers[i] as number, i));
-    yield* meter.each(readers.length, HEAVY, (i) => {
+    yield* meter.each(writers.length, HEAVY_STEP_COST, (i) => indexes.set(writers[i] as number, i));
+    yield* meter.each(readers.length, HEAVY_STEP_COST, (i) => {
       const reader = readers[i] as number;
       const index = indexes.get(reader) ?? writers.length;
       if (index > 0) this.add(reader, upTo + index - 1, READ_WRITE);

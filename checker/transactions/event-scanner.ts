@@ -1,4 +1,4 @@
-import { decisiveMeaningOf } from '../format/field-names.ts';
+import { findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
 import { fieldsOf } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
@@ -54,10 +54,10 @@ export class EventScanner {
     this.#values = values;
     this.#cursor = cursor;
     this.#isEdn = isEdn;
-    this.#types = TYPES.map((word) => cursor.spell(word));
-    this.#verbs = VERBS.map((word) => cursor.spell(word));
-    this.#fields = FIELDS.map((word) => cursor.spell(word));
-    this.#txn = cursor.spell('txn');
+    this.#types = TYPES.map((name) => cursor.encodeToken(name));
+    this.#verbs = VERBS.map((name) => cursor.encodeToken(name));
+    this.#fields = FIELDS.map((name) => cursor.encodeToken(name));
+    this.#txn = cursor.encodeToken('txn');
     [this.#false, this.#true] = [values.boolean(false), values.boolean(true)];
   }
 
@@ -72,7 +72,7 @@ export class EventScanner {
     let seen = 0;
     for (let i = 0; ; i++) {
       const expected = this.#order[i] as number;
-      const field = cursor.word(this.#fields[expected] as Uint8Array)
+      const field = cursor.token(this.#fields[expected] as Uint8Array)
         ? expected
         : cursor.oneOf(this.#fields);
       if (field < 0 || (seen & (1 << field)) !== 0 || !cursor.colon()) return -1;
@@ -90,9 +90,9 @@ export class EventScanner {
   take(event: Json): boolean {
     const fields = fieldsOf(event);
     const { type, process = null, f = 'txn', value = null, time = null, applied = true } = fields;
-    if (!Object.keys(fields).every((name) => this.#learn(name))) return false;
+    if (!Object.keys(fields).every((name) => this.#registerField(name))) return false;
     this.#reset();
-    this.type = TYPES.findIndex((word) => word === type);
+    this.type = TYPES.findIndex((name) => name === type);
     this.process = this.#values.id(process);
     this.isApplied = applied === true;
     if (this.type < 0 || typeof applied !== 'boolean' || !this.#takeTime(time)) return false;
@@ -111,14 +111,14 @@ export class EventScanner {
   }
 
   /** Registers a field name. Returns false if the field may change the meaning of the event. */
-  #learn(name: string): boolean {
+  #registerField(name: string): boolean {
     if (this.#names.includes(name)) return true;
-    if (this.#isEdn ? OTHER_EDN_FIELDS.includes(name) : decisiveMeaningOf(name) !== undefined) {
+    if (this.#isEdn ? OTHER_EDN_FIELDS.includes(name) : findSemanticField(name) !== undefined) {
       return false;
     }
     if (this.#names.length < FIELDS_MAX && /^[a-z][\w-]*$/i.test(name)) {
       this.#names.push(name);
-      this.#fields.push(this.#cursor.spell(name));
+      this.#fields.push(this.#cursor.encodeToken(name));
     }
     return true;
   }
@@ -143,7 +143,7 @@ export class EventScanner {
         this.process = cursor.atom();
         return this.process !== NO_VALUE;
       case F:
-        return cursor.word(this.#txn);
+        return cursor.token(this.#txn);
       case VALUE:
         return cursor.open(OPEN_LIST) ? this.#scanSteps() : cursor.atom() === NULL;
       case TIME:
@@ -172,7 +172,7 @@ export class EventScanner {
       if (key === NO_VALUE || !cursor.separator()) return false;
       if (isRead(verb) && cursor.open(OPEN_LIST)) {
         const offset = steps.elementsUsed;
-        steps.elementsUsed = cursor.atomsInto(steps.elements, offset);
+        steps.elementsUsed = cursor.readAtoms(steps.elements, offset);
         if (steps.elementsUsed < 0) return false;
         steps.add(verb, key, offset, steps.elementsUsed - offset);
       } else {

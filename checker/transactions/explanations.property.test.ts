@@ -1,35 +1,36 @@
 import { expect, test } from 'vitest';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { LEVELS } from './levels.ts';
 import { judgeIsolation, type ReportedAnomaly } from './result.ts';
 import { drawCase } from './testing/cross-check.ts';
 import { simulateDatabase } from './testing/database.ts';
-import { checkFacts, FORMS } from './testing/fact-check.ts';
+import { checkFacts, STATEMENT_FORMS } from './testing/fact-check.ts';
 import {
-  historyOf,
-  linesOf,
-  OBJECTS,
-  type Objects,
-  type Setting,
-  shortly,
+  buildHistory,
+  toJsonLines,
+  KEY_TYPES,
+  type KeyType,
+  type HistoryAssumptions,
+  parseTransactions,
   type SmallStep,
   type SmallTransaction,
 } from './testing/small-history.ts';
 
 interface Case {
   readonly small: readonly SmallTransaction[];
-  readonly setting: Setting;
+  readonly setting: HistoryAssumptions;
 }
 
-const together = (text: string) => shortly(text.split(' | '), { isConcurrent: true });
+const parseConcurrent = (text: string) =>
+  parseTransactions(text.split(' | '), { isConcurrent: true });
 
-function anomaliesOf(
+function findAnomalies(
   { small, setting }: Case,
-  objects: Objects,
+  objects: KeyType,
   seed = 8,
 ): readonly ReportedAnomaly[] {
   const level = LEVELS[seed % LEVELS.length] ?? 'serializable';
-  const result = judgeIsolation(historyOf(small, objects, setting), level);
+  const result = judgeIsolation(buildHistory(small, objects, setting), level);
   if ('message' in result) throw new Error(result.message);
   return result.anomalies;
 }
@@ -39,12 +40,12 @@ function withNumberKey({ small, setting }: Case): Case {
   const rename = (step: SmallStep): SmallStep =>
     step[1] === 'x' ? (step.with(1, '1') as unknown as SmallStep) : step;
   return {
-    small: small.map((its) => ({ ...its, steps: its.steps.map(rename) })),
+    small: small.map((txn) => ({ ...txn, steps: txn.steps.map(rename) })),
     setting: { ...setting, initial: { ...setting.initial, 1: setting.initial?.['x'] ?? [] } },
   };
 }
 
-function drawAny(seed: number): Case {
+function drawAnyCase(seed: number): Case {
   if (seed % 40 !== 1) return seed % 7 === 0 ? withNumberKey(drawCase(seed)) : drawCase(seed);
   const level = LEVELS[Math.floor(seed / 40) % LEVELS.length] ?? 'serializable';
   return { small: simulateDatabase(level, { seed, transactions: 60 }), setting: {} };
@@ -58,32 +59,32 @@ function longProofs(): readonly Case[] {
   return [
     ['wx1 wa1', ...chain, 'rn1 wx2 wy1', 'rx1 ry1'],
     ['wa1 wz1', ...chain, 'rn1 wy1', ...nested.slice(0, -1), 'rz14 wn2 wv1', 'ry1 rv1 rn1'],
-  ].map((texts) => ({ small: together(texts.join(' | ')), setting: {} }));
+  ].map((texts) => ({ small: parseConcurrent(texts.join(' | ')), setting: {} }));
 }
 
 test('every statement in an anomaly explanation is true, and every form of statement is covered', () => {
   const seen = new Set<string>();
-  const check = (drawn: Case, objects: Objects, seed: number): void => {
-    for (const anomaly of anomaliesOf(drawn, objects, seed)) {
+  const check = (drawn: Case, objects: KeyType, seed: number): void => {
+    for (const anomaly of findAnomalies(drawn, objects, seed)) {
       try {
         for (const form of checkFacts(anomaly, drawn.small, objects, drawn.setting)) seen.add(form);
       } catch (cause) {
-        const history = `${JSON.stringify(drawn.setting)}\n${linesOf(drawn.small, objects)}`;
+        const history = `${JSON.stringify(drawn.setting)}\n${toJsonLines(drawn.small, objects)}`;
         throw new Error(`seed ${seed}: ${JSON.stringify(anomaly)}\n${history}`, { cause });
       }
     }
   };
-  for (let seed = 0; seed < runs(16_000, 8); seed++) {
-    const drawn = drawAny(seed);
-    for (const objects of OBJECTS) check(drawn, objects, seed);
+  for (let seed = 0; seed < scaleRuns(16_000, 8); seed++) {
+    const drawn = drawAnyCase(seed);
+    for (const objects of KEY_TYPES) check(drawn, objects, seed);
   }
   for (const drawn of longProofs()) check(drawn, 'registers', 4);
-  expect(FORMS.filter((form) => !seen.has(form))).toEqual([]);
+  expect(STATEMENT_FORMS.filter((form) => !seen.has(form))).toEqual([]);
 });
 
 test('the verifier of anomaly explanations rejects false and unknown statements', () => {
-  const small = together('rx ay1 | ry ax1');
-  const [anomaly] = anomaliesOf({ small, setting: {} }, 'lists') as [ReportedAnomaly];
+  const small = parseConcurrent('rx ay1 | ry ax1');
+  const [anomaly] = findAnomalies({ small, setting: {} }, 'lists') as [ReportedAnomaly];
   const check = (change: Partial<ReportedAnomaly>) => () =>
     checkFacts({ ...anomaly, ...change }, small, 'lists', {});
   const [, second = ''] = anomaly.sentences;
@@ -120,13 +121,13 @@ test.each([
     ['T1 read key 1 before T2 appended 2 to it', 'T2 read key 2 before T1 appended 1 to it'],
   ],
 ])('the isolation checker explains %s', (_, text, expected) => {
-  const anomalies = anomaliesOf({ small: together(text), setting: {} }, 'lists');
+  const anomalies = findAnomalies({ small: parseConcurrent(text), setting: {} }, 'lists');
   expect(anomalies.flatMap((anomaly) => anomaly.sentences)).toEqual(expected);
 });
 
 test('unread appends with no valid order are explained by the cycle that each order creates', () => {
-  const small = together('ra ak5 ab1 | rb ak6 aa1');
-  expect(anomaliesOf({ small, setting: {} }, 'lists')[0]).toMatchObject({
+  const small = parseConcurrent('ra ak5 ab1 | rb ak6 aa1');
+  expect(findAnomalies({ small, setting: {} }, 'lists')[0]).toMatchObject({
     name: 'no-append-order',
     breaks: ['snapshot-isolation'],
     sentences: [

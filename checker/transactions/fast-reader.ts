@@ -45,13 +45,13 @@ export class FastTransactionReader {
   readonly #spareSteps: StepBuffer[] = [];
 
   /** Reads a chunk, which the caller may reuse afterwards. Returns false to decline the input. */
-  push(piece: Uint8Array): boolean {
-    const end = piece.lastIndexOf(NEWLINE) + 1;
-    const begin = end > 0 && this.#partialBytes > 0 ? piece.indexOf(NEWLINE) + 1 : 0;
-    if (begin > 0 && !this.#completePartial(piece.subarray(0, begin))) return false;
-    if (!this.#lines(piece, begin, end)) return false;
-    if (end < piece.length) this.#partial.push(new Uint8Array(piece.subarray(end)));
-    this.#partialBytes += piece.length - end;
+  push(chunk: Uint8Array): boolean {
+    const end = chunk.lastIndexOf(NEWLINE) + 1;
+    const begin = end > 0 && this.#partialBytes > 0 ? chunk.indexOf(NEWLINE) + 1 : 0;
+    if (begin > 0 && !this.#completePartial(chunk.subarray(0, begin))) return false;
+    if (!this.#lines(chunk, begin, end)) return false;
+    if (end < chunk.length) this.#partial.push(new Uint8Array(chunk.subarray(end)));
+    this.#partialBytes += chunk.length - end;
     return this.#partialBytes <= LINE_BYTES_MAX;
   }
 
@@ -72,9 +72,9 @@ export class FastTransactionReader {
   #completePartial(last: Uint8Array): boolean {
     const line = new Uint8Array(this.#partialBytes + last.length);
     let offset = 0;
-    for (const piece of [...this.#partial, last]) {
-      line.set(piece, offset);
-      offset += piece.length;
+    for (const chunk of [...this.#partial, last]) {
+      line.set(chunk, offset);
+      offset += chunk.length;
     }
     [this.#partial, this.#partialBytes] = [[], 0];
     return this.#lines(line, 0, line.length);
@@ -133,7 +133,7 @@ export class FastTransactionReader {
     this.#spareSteps.push(invoked);
     const outcome = type === INFO ? CRASHED : type === OK && event.isApplied ? COMMITTED : ABORTED;
     const isRepeated = steps.used > 0;
-    if (outcome === COMMITTED ? !isRepeated : isRepeated && !steps.hasRequestOf(invoked))
+    if (outcome === COMMITTED ? !isRepeated : isRepeated && !steps.hasSameRequest(invoked))
       return false;
     const recorded = isRepeated ? steps : invoked;
     return this.#builder.complete(client.row, outcome, position, recorded) === undefined;
@@ -151,9 +151,9 @@ export class FastTransactionReader {
   /** Adds a client. Declines process names that the general reader might parse as numbers. */
   #addClient(id: number): Client | undefined {
     const name = this.#values.value(id);
-    const isPlain =
+    const isSupported =
       typeof name === 'string' ? /^[a-z][\w.-]*$/i.test(name) : id === NULL || id >= 0;
-    if (!isPlain) return undefined;
+    if (!isSupported) return undefined;
     const text = typeof name === 'string' ? name : String(id);
     const session = id === NULL ? NO_PROCESS : this.#names.push(text) - 1;
     const client = { session, row: -1, steps: undefined };

@@ -1,60 +1,60 @@
 import { type Anomaly, refutes, type Step } from './anomaly.ts';
-import type { Context } from './context.ts';
-import { type Core, suspectsOf } from './core.ts';
-import { type Link, shortestCycle, withSessionsJoined } from './cycles.ts';
+import type { CheckContext } from './context.ts';
+import { type CyclicSubgraph, findCycleStarts } from './cyclic-subgraph.ts';
+import { type CycleEdge, findShortestCycle, mergeSessionEdges } from './cycles.ts';
 import { describeCycle } from './describe-cycle.ts';
 import { READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
-import { componentsOf, type Graph, graphOf, snapshotGraphOf } from './graph.ts';
-import { type Level, RULES } from './levels.ts';
-import { everydayName } from './names.ts';
-import { PATTERNS, PatternSearch } from './patterns.ts';
-import { HEAVY, type Task } from './task.ts';
+import { findComponents, type Graph, buildGraph, buildSnapshotGraph } from './graph.ts';
+import { type Level, LEVEL_RULES } from './levels.ts';
+import { commonName } from './names.ts';
+import { CYCLE_PATTERNS, PatternSearch } from './patterns.ts';
+import { HEAVY_STEP_COST, type Task } from './task.ts';
 
 /** Finds the operations that cause an edge between two transactions. */
-export type StepOf = (link: Link) => Task<Step>;
+export type StepResolver = (link: CycleEdge) => Task<Step>;
 
-interface Partitioned {
+interface GraphWithComponents {
   readonly graph: Graph;
   readonly component: Int32Array;
 }
 
-interface Found {
-  readonly links: readonly Link[];
+interface FoundCycle {
+  readonly links: readonly CycleEdge[];
   readonly anomaly: Anomaly;
 }
 
 /** Finds cycles among the dependencies that are known without a search, and reports them. */
 export class CycleFinder {
-  readonly #context: Context;
-  readonly #core: Core;
-  readonly #stepOf: StepOf;
+  readonly #context: CheckContext;
+  readonly #core: CyclicSubgraph;
+  readonly #stepOf: StepResolver;
   #suspects: readonly number[] | undefined;
   /** The cached result of `check` for each level. */
-  readonly #checked = new Map<Level, Found | undefined>();
+  readonly #checked = new Map<Level, FoundCycle | undefined>();
   /** The cycles that are retained as examples. */
   readonly #examples: Anomaly[] = [];
   /** The anti-dependencies of the retained cycles, from reader to writer. */
-  readonly #missed = new Map<number, number>();
+  readonly #antiDependencies = new Map<number, number>();
   /** The cached graphs, keyed by their bit mask of edge kinds. */
-  readonly #graphs = new Map<number, Partitioned>();
+  readonly #graphs = new Map<number, GraphWithComponents>();
 
-  constructor(context: Context, core: Core, stepOf: StepOf) {
+  constructor(context: CheckContext, core: CyclicSubgraph, stepOf: StepResolver) {
     this.#context = context;
     this.#core = core;
     this.#stepOf = stepOf;
   }
 
   /** Finds a shortest cycle that a level forbids. The search is complete. */
-  *check(level: Level): Task<Found | undefined> {
+  *check(level: Level): Task<FoundCycle | undefined> {
     if (this.#checked.has(level)) return this.#checked.get(level);
     const { meter } = this.#context;
     const { edges } = this.#core;
-    const { edges: kinds, isOfSnapshots = false } = RULES[level];
-    const { graph, component } = isOfSnapshots
-      ? yield* this.#partition(yield* snapshotGraphOf(edges, kinds, meter))
+    const { edges: kinds, usesSnapshots = false } = LEVEL_RULES[level];
+    const { graph, component } = usesSnapshots
+      ? yield* this.#partition(yield* buildSnapshotGraph(edges, kinds, meter))
       : yield* this.#graph(kinds);
     const suspects = yield* this.#findSuspects();
-    const links = yield* shortestCycle(graph, component, edges.transactions, suspects, meter);
+    const links = yield* findShortestCycle(graph, component, edges.transactions, suspects, meter);
     const found = links && (yield* this.#report(links));
     this.#checked.set(level, found);
     return found;
@@ -77,7 +77,7 @@ export class CycleFinder {
 
   /** Adds an example of each remaining class of cycle. No verdict depends on these examples. */
   *addFurtherKinds(): Task {
-    const { edges } = RULES.serializable;
+    const { edges } = LEVEL_RULES.serializable;
     yield* this.#addKinds('', edges);
     yield* this.#addKinds('-process', edges | SESSION, edges);
     if (this.#context.history.lacksRealTime === true) return;
@@ -86,39 +86,41 @@ export class CycleFinder {
 
   /** @param fewer - the edge kinds of the previous call. A new cycle needs another kind. */
   *#addKinds(suffix: string, kinds: number, fewer?: number): Task {
-    const flow = (yield* this.#graph(RULES['strict-serializable'].edges & ~READ_WRITE)).component;
+    const flow = (yield* this.#graph(LEVEL_RULES['strict-serializable'].edges & ~READ_WRITE))
+      .component;
     // In an acyclic graph, each node is its own component.
     const hasFlowCycle = !flow.includes(flow.length - 1);
     const suspects = yield* this.#findSuspects();
-    for (const pattern of PATTERNS) {
+    for (const pattern of CYCLE_PATTERNS) {
       const { name, knownAs, moves } = pattern;
       if (this.#has(name + suffix, knownAs) || (suffix !== '' && knownAs !== undefined)) continue;
       // Nearly every stale read also lies on cycles with more anti-dependencies.
       const isMilder = name === 'G-nonadjacent' || name === 'G2-item';
       if (suffix !== '' && isMilder && this.#has(`G-single${suffix}`)) continue;
-      const avoided = isMilder && knownAs === undefined ? this.#missed : new Map<number, number>();
-      const used = moves.flat().reduce((all, [its]) => all | its, 0);
+      const avoided =
+        isMilder && knownAs === undefined ? this.#antiDependencies : new Map<number, number>();
+      const used = moves.flat().reduce((all, [each]) => all | each, 0);
       const isOfFlow = (used & READ_WRITE) === 0;
       if (isOfFlow && !hasFlowCycle) continue;
       const { graph, component } = yield* this.#graph(isOfFlow ? kinds & used : kinds);
       const { transactions } = this.#core.edges;
       const search = new PatternSearch(graph, component, transactions, this.#context.meter);
-      const isWanted = (cycle: readonly Link[]): Task<boolean> =>
-        fewer === undefined ? this.#isKnownAs(knownAs, cycle) : this.#isNews(name, cycle, fewer);
+      const isWanted = (cycle: readonly CycleEdge[]): Task<boolean> =>
+        fewer === undefined ? this.#isKnownAs(knownAs, cycle) : this.#isNovel(name, cycle, fewer);
       const links = yield* search.find({ pattern, suspects, avoided, isWanted });
       if (links !== undefined) yield* this.#keep(yield* this.#report(links));
     }
   }
 
-  *#isKnownAs(knownAs: string | undefined, cycle: readonly Link[]): Task<boolean> {
-    return knownAs === undefined || everydayName(yield* this.#steps(cycle)) === knownAs;
+  *#isKnownAs(knownAs: string | undefined, cycle: readonly CycleEdge[]): Task<boolean> {
+    return knownAs === undefined || commonName(yield* this.#steps(cycle)) === knownAs;
   }
 
   /**
    * Returns false for a cycle of a known class whose transactions are already strongly connected
    * without the additional edge kinds.
    */
-  *#isNews(name: string, cycle: readonly Link[], fewer: number): Task<boolean> {
+  *#isNovel(name: string, cycle: readonly CycleEdge[], fewer: number): Task<boolean> {
     if (cycle.every(({ kind }) => (kind & fewer) !== 0)) return false;
     if (!this.#has(name)) return true;
     const { component } = yield* this.#graph(fewer);
@@ -127,57 +129,57 @@ export class CycleFinder {
 
   #has(name: string, knownAs?: string): boolean {
     return this.#examples.some(
-      (its) => its.name === name && (knownAs === undefined || its.knownAs === knownAs),
+      (each) => each.name === name && (knownAs === undefined || each.knownAs === knownAs),
     );
   }
 
   *#findSuspects(): Task<readonly number[]> {
     const { history, meter } = this.#context;
-    return (this.#suspects ??= yield* suspectsOf(this.#core, history, meter));
+    return (this.#suspects ??= yield* findCycleStarts(this.#core, history, meter));
   }
 
-  *#graph(kinds: number): Task<Partitioned> {
+  *#graph(kinds: number): Task<GraphWithComponents> {
     const partitioned =
       this.#graphs.get(kinds) ??
-      (yield* this.#partition(yield* graphOf(this.#core.edges, kinds, this.#context.meter)));
+      (yield* this.#partition(yield* buildGraph(this.#core.edges, kinds, this.#context.meter)));
     this.#graphs.set(kinds, partitioned);
     return partitioned;
   }
 
-  *#partition(graph: Graph): Task<Partitioned> {
-    return { graph, component: yield* componentsOf(graph, this.#context.meter) };
+  *#partition(graph: Graph): Task<GraphWithComponents> {
+    return { graph, component: yield* findComponents(graph, this.#context.meter) };
   }
 
-  *#steps(cycle: readonly Link[]): Task<readonly Step[]> {
+  *#steps(cycle: readonly CycleEdge[]): Task<readonly Step[]> {
     const { meter } = this.#context;
     const { rows } = this.#core;
-    const links = yield* withSessionsJoined(cycle, meter);
+    const links = yield* mergeSessionEdges(cycle, meter);
     // The earliest transaction comes first, wherever the search started.
     const first = links.reduce(
-      (best, { from }, i) => (from < (links[best] as Link).from ? i : best),
+      (best, { from }, i) => (from < (links[best] as CycleEdge).from ? i : best),
       0,
     );
     const steps: Step[] = [];
     for (let i = 0; i < links.length; i++) {
-      if (meter.spend(4 * HEAVY)) yield;
-      const { from, to, kind } = links[(first + i) % links.length] as Link;
+      if (meter.spend(4 * HEAVY_STEP_COST)) yield;
+      const { from, to, kind } = links[(first + i) % links.length] as CycleEdge;
       steps.push(yield* this.#stepOf({ from: rows[from] as number, to: rows[to] as number, kind }));
     }
     return steps;
   }
 
-  *#report(links: readonly Link[]): Task<Found> {
+  *#report(links: readonly CycleEdge[]): Task<FoundCycle> {
     const { findings, history, meter } = this.#context;
     const anomaly = yield* describeCycle(history, yield* this.#steps(links), meter);
     findings.add(anomaly);
     return { links, anomaly };
   }
 
-  *#keep({ links, anomaly }: Found): Task {
+  *#keep({ links, anomaly }: FoundCycle): Task {
     this.#examples.push(anomaly);
-    yield* this.#context.meter.each(links.length, HEAVY, (i) => {
-      const { from, to, kind } = links[i] as Link;
-      if (kind === READ_WRITE) this.#missed.set(from, to);
+    yield* this.#context.meter.each(links.length, HEAVY_STEP_COST, (i) => {
+      const { from, to, kind } = links[i] as CycleEdge;
+      if (kind === READ_WRITE) this.#antiDependencies.set(from, to);
     });
   }
 }

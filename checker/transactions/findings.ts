@@ -1,6 +1,12 @@
-import { type Anomaly, byWorth, type Example, rankOf, refutes } from './anomaly.ts';
+import {
+  type Anomaly,
+  compareExamples,
+  type AnomalyEvidence,
+  severityRank,
+  refutes,
+} from './anomaly.ts';
 import { includes, type Level } from './levels.ts';
-import { mildnessOf } from './names.ts';
+import { mildnessRank } from './names.ts';
 
 /**
  * The reason why a level is undecided.
@@ -24,10 +30,10 @@ export class Findings {
    *
    * @param describe - called only for the first anomaly of a name, or for a more severe one
    */
-  count(name: string, levels: readonly Level[], describe: () => Example): void {
+  count(name: string, levels: readonly Level[], describe: () => AnomalyEvidence): void {
     const known = this.#counted.get(name);
     const count = (known?.count ?? 0) + 1;
-    if (known !== undefined && rankOf(known.example) <= rankOf({ refutes: levels })) {
+    if (known !== undefined && severityRank(known.example) <= severityRank({ refutes: levels })) {
       known.count = count;
     } else this.#counted.set(name, { example: { name, refutes: levels, ...describe() }, count });
   }
@@ -75,7 +81,9 @@ export class Findings {
   /** The best example of each anomaly name, the most severe first. */
   get examples(): readonly Anomaly[] {
     return [...Map.groupBy(this.all, ({ name }) => name).values()]
-      .flatMap((same) => same.toSorted(byWorth).slice(0, 1))
-      .toSorted((a, b) => rankOf(a) - rankOf(b) || mildnessOf(a.name) - mildnessOf(b.name));
+      .flatMap((same) => same.toSorted(compareExamples).slice(0, 1))
+      .toSorted(
+        (a, b) => severityRank(a) - severityRank(b) || mildnessRank(a.name) - mildnessRank(b.name),
+      );
   }
 }

@@ -5,10 +5,10 @@ import { NULL } from '../history/values.ts';
 import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
 import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
 import type { TransactionError } from './reader.ts';
-import { APPEND_TO, isRead, StepBuffer } from './step-buffer.ts';
+import { VERB_APPEND, isRead, StepBuffer } from './step-buffer.ts';
 
 /** A reference to an operation, in the columns of either the possible or the failed operations. */
-interface Source {
+interface OperationRef {
   readonly columns: Columns;
   readonly row: number;
 }
@@ -22,7 +22,7 @@ export function transactionsOf(
 ): RecordedTransactions | (TransactionError & { readonly hasLists: boolean }) {
   const { columns: all, lines, fileOf } = read;
   const { values } = all;
-  const sources = inOrder(all);
+  const sources = sortByInvocation(all);
   const builder = new TransactionBuilder(values);
   const sessions = new Sessions(all);
   const steps = new StepBuffer();
@@ -57,27 +57,27 @@ export function transactionsOf(
   return {
     ...history,
     ...(read.shape?.hasCompletionsOnly === true && { lacksRealTime: true }),
-    ...(fileOf && { fileOf: filesOf(sources.map((source) => fileOf(invokeOf(source)))) }),
+    ...(fileOf && { fileOf: fileLookup(sources.map((source) => fileOf(invokeOf(source)))) }),
   };
 }
 
-function filesOf(files: readonly string[]): (transaction: number) => string {
+function fileLookup(files: readonly string[]): (transaction: number) => string {
   return (transaction) => files[transaction] ?? '';
 }
 
-function invokeOf({ columns, row }: Source): number {
+function invokeOf({ columns, row }: OperationRef): number {
   return columns.invoke[row] as number;
 }
 
-function outcomeOf({ columns, row }: Source, all: Columns): number {
+function outcomeOf({ columns, row }: OperationRef, all: Columns): number {
   // A transaction whose condition did not hold has changed nothing.
   if (columns !== all || columns.applied[row] === 0) return ABORTED;
   return columns.return[row] === NEVER ? CRASHED : COMMITTED;
 }
 
 /** Returns all operations, including failed ones, in invocation order. */
-function inOrder(all: Columns): readonly Source[] {
-  const sources: Source[] = [];
+function sortByInvocation(all: Columns): readonly OperationRef[] {
+  const sources: OperationRef[] = [];
   for (const columns of all.refused === undefined ? [all] : [all, all.refused]) {
     for (let row = 0; row < columns.size; row++) sources.push({ columns, row });
   }
@@ -85,13 +85,13 @@ function inOrder(all: Columns): readonly Source[] {
 }
 
 /** Infers the key type from the first write. Reads cannot show it: a register may hold a list. */
-function writesRegisters(sources: readonly Source[], steps: StepBuffer): boolean | undefined {
+function writesRegisters(sources: readonly OperationRef[], steps: StepBuffer): boolean | undefined {
   for (const { columns, row } of sources) {
     for (const id of [columns.output[row], columns.input[row]]) {
       steps.decode(columns.values, id as number, true);
       for (let i = 0; i < steps.used; i += 4) {
         const verb = steps.numbers[i] as number;
-        if (!isRead(verb)) return verb !== APPEND_TO;
+        if (!isRead(verb)) return verb !== VERB_APPEND;
       }
     }
   }
@@ -100,7 +100,7 @@ function writesRegisters(sources: readonly Source[], steps: StepBuffer): boolean
 
 /** Decodes a transaction's operations into `steps`. Returns an error message if it is malformed. */
 function decode(
-  { columns, row }: Source,
+  { columns, row }: OperationRef,
   outcome: number,
   steps: StepBuffer,
   hasRegisters: boolean,

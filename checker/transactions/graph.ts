@@ -1,5 +1,5 @@
-import { type Edges, READ_WRITE } from './edges.ts';
-import type { Meter, Task } from './task.ts';
+import { type DependencyEdges, READ_WRITE } from './edges.ts';
+import type { WorkMeter, Task } from './task.ts';
 
 /** A directed graph in compressed sparse row form. */
 export interface Graph {
@@ -13,10 +13,10 @@ export interface Graph {
 }
 
 /** The kind of the edge from a transaction's start, when it takes its snapshot, to its commit. */
-export const INNER = 0;
+export const START_TO_COMMIT = 0;
 
 /** @param kinds - a bit mask of the edge kinds to include */
-export function graphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> {
+export function buildGraph(edges: DependencyEdges, kinds: number, meter: WorkMeter): Task<Graph> {
   return build(edges.size, edges.columns(), meter, kinds);
 }
 
@@ -26,17 +26,21 @@ export function graphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> 
  * that it did not see committed after its start. This graph has a cycle iff the dependency graph
  * has one without two adjacent anti-dependencies.
  */
-export function* snapshotGraphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> {
+export function* buildSnapshotGraph(
+  edges: DependencyEdges,
+  kinds: number,
+  meter: WorkMeter,
+): Task<Graph> {
   const { transactions, size } = edges;
   const columns = edges.columns();
   const { count } = edges;
   const total = count + transactions;
   const [from, to, kind] = [new Int32Array(total), new Int32Array(total), new Uint8Array(total)];
   let length = 0;
-  const add = (a: number, b: number, its: number): void => {
+  const add = (a: number, b: number, edgeKind: number): void => {
     from[length] = a;
     to[length] = b;
-    kind[length++] = its;
+    kind[length++] = edgeKind;
   };
   const committed = (node: number): number => 2 * node + Number(node < transactions);
   yield* meter.each(count, 1, (i) => {
@@ -47,13 +51,16 @@ export function* snapshotGraphOf(edges: Edges, kinds: number, meter: Meter): Tas
     if (type === READ_WRITE) add(2 * a, committed(b), type);
     else add(committed(a), 2 * b, type);
   });
-  yield* meter.each(transactions, 1, (i) => add(2 * i, 2 * i + 1, INNER));
+  yield* meter.each(transactions, 1, (i) => add(2 * i, 2 * i + 1, START_TO_COMMIT));
   const graph = yield* build(2 * size, { from: from.subarray(0, length), to, kind }, meter);
   return { ...graph, shift: 1 };
 }
 
 /** Returns the graph with every edge reversed. */
-export function* reversed({ size, begin, to, kind, shift }: Graph, meter: Meter): Task<Graph> {
+export function* reverseGraph(
+  { size, begin, to, kind, shift }: Graph,
+  meter: WorkMeter,
+): Task<Graph> {
   const from = new Int32Array(to.length);
   yield* meter.each(size, 2, (node) => {
     const end = begin[node + 1] as number;
@@ -65,8 +72,8 @@ export function* reversed({ size, begin, to, kind, shift }: Graph, meter: Meter)
 /** @param kinds - a bit mask of the edge kinds to include. Defaults to all. */
 function* build(
   size: number,
-  edges: ReturnType<Edges['columns']>,
-  meter: Meter,
+  edges: ReturnType<DependencyEdges['columns']>,
+  meter: WorkMeter,
   kinds?: number,
 ): Task<Graph> {
   const { from, to: targets, kind: types } = edges;
@@ -84,10 +91,10 @@ function* build(
   yield* meter.each(from.length, 1, (i) => {
     if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
     const at = (from[i] as number) + 1;
-    const place = begin[at] as number;
-    begin[at] = place + 1;
-    to[place] = targets[i] as number;
-    kind[place] = types[i] as number;
+    const edgeIndex = begin[at] as number;
+    begin[at] = edgeIndex + 1;
+    to[edgeIndex] = targets[i] as number;
+    kind[edgeIndex] = types[i] as number;
   });
   return { size, begin: begin.subarray(0, size + 1), to, kind, shift: 0 };
 }
@@ -96,7 +103,7 @@ function* build(
  * Numbers the strongly connected components (Tarjan 1972, without recursion). Every edge leads to a
  * component with the same or a lower number.
  */
-export function* componentsOf({ size, begin, to }: Graph, meter: Meter): Task<Int32Array> {
+export function* findComponents({ size, begin, to }: Graph, meter: WorkMeter): Task<Int32Array> {
   const component = new Int32Array(size).fill(-1);
   /** Each node's lowlink: its visit number, from 1, then the earliest node that it reaches. */
   const low = new Int32Array(size);

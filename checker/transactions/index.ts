@@ -5,6 +5,6 @@ export { FastTransactionReader } from './fast-reader.ts';
 export type { UnknownReason } from './findings.ts';
 export { APPEND, COMMITTED, CRASHED, valueAt } from './history.ts';
 export { decideIsolation } from './result.ts';
-export { unwrittenValues } from './unwritten.ts';
+export { findUnwrittenValues } from './unwritten.ts';
 export { withoutNilReads } from './without-nil-reads.ts';
 export { findRepeatedWrite, type RepeatedValueError } from './writes.ts';

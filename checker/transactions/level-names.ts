@@ -1,4 +1,4 @@
-import { plainName } from '../format/plain-name.ts';
+import { normalizeName } from '../format/normalize-name.ts';
 import { type Level, LEVELS } from './levels.ts';
 
 /** Alternative level names: those of Elle and Adya, and common abbreviations. */
@@ -15,7 +15,9 @@ const ALIASES: Readonly<Record<Level, readonly string[]>> = {
 };
 
 /** Parses a level name, ignoring case and separators, as in `READ COMMITTED`. */
-export function levelCalled(name: string): Level | undefined {
-  const plain = plainName(name).replace(/serializability$/, 'serializable');
-  return LEVELS.find((level) => [level, ...ALIASES[level]].some((its) => plainName(its) === plain));
+export function parseLevel(name: string): Level | undefined {
+  const normalized = normalizeName(name).replace(/serializability$/, 'serializable');
+  return LEVELS.find((level) =>
+    [level, ...ALIASES[level]].some((alias) => normalizeName(alias) === normalized),
+  );
 }

@@ -16,10 +16,10 @@ export const LEVELS = [
 export type Level = (typeof LEVELS)[number];
 
 /** The weakest levels at which a transaction reads from a single state of the database. */
-export const SNAPSHOTS_AND_UP: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
+export const CONSISTENT_READ_LEVELS: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
 
 /** The definition of an isolation level by the dependency cycles that it forbids. */
-interface Rule {
+interface LevelRule {
   /** The levels that this level directly implies. */
   readonly includes: readonly Level[];
   /** A bit mask of the edge kinds that must not form a cycle. */
@@ -28,26 +28,26 @@ interface Rule {
    * If true, only cycles without two adjacent anti-dependencies are forbidden. This characterizes
    * snapshot isolation (Cerone and Gotsman 2018, Analysing snapshot isolation, theorem 10).
    */
-  readonly isOfSnapshots?: boolean;
+  readonly usesSnapshots?: boolean;
 }
 
 const DEPENDENCIES = WRITE_WRITE | WRITE_READ | READ_WRITE;
 
 /** There are no predicate reads, so repeatable read (Adya's PL-2.99) implies serializability. */
-export const RULES: Readonly<Record<Level, Rule>> = {
+export const LEVEL_RULES: Readonly<Record<Level, LevelRule>> = {
   'read-uncommitted': { includes: [], edges: WRITE_WRITE },
   'read-committed': { includes: ['read-uncommitted'], edges: WRITE_WRITE | WRITE_READ },
   'snapshot-isolation': {
     includes: ['read-committed'],
     edges: DEPENDENCIES,
-    isOfSnapshots: true,
+    usesSnapshots: true,
   },
   'repeatable-read': { includes: ['read-committed'], edges: DEPENDENCIES },
   serializable: { includes: ['repeatable-read', 'snapshot-isolation'], edges: DEPENDENCIES },
   'strong-session-snapshot-isolation': {
     includes: ['snapshot-isolation'],
     edges: DEPENDENCIES | SESSION,
-    isOfSnapshots: true,
+    usesSnapshots: true,
   },
   'strong-session-serializable': {
     includes: ['serializable', 'strong-session-snapshot-isolation'],
@@ -56,7 +56,7 @@ export const RULES: Readonly<Record<Level, Rule>> = {
   'strong-snapshot-isolation': {
     includes: ['strong-session-snapshot-isolation'],
     edges: DEPENDENCIES | SESSION | REAL_TIME,
-    isOfSnapshots: true,
+    usesSnapshots: true,
   },
   'strict-serializable': {
     includes: ['strong-session-serializable', 'strong-snapshot-isolation'],
@@ -65,10 +65,10 @@ export const RULES: Readonly<Record<Level, Rule>> = {
 };
 
 export function needsRealTime(level: Level): boolean {
-  return (RULES[level].edges & REAL_TIME) !== 0;
+  return (LEVEL_RULES[level].edges & REAL_TIME) !== 0;
 }
 
 /** Returns true if `level` equals or implies `weaker`. */
 export function includes(level: Level, weaker: Level): boolean {
-  return level === weaker || RULES[level].includes.some((next) => includes(next, weaker));
+  return level === weaker || LEVEL_RULES[level].includes.some((next) => includes(next, weaker));
 }

@@ -1,20 +1,20 @@
 import type { TransactionHistory } from './history.ts';
-import { HEAVY, type Meter, type Task } from './task.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The number of operations that are visited between two reports to the meter. */
-const BATCH = 64;
+const BATCH_SIZE = 64;
 
 /** Visits the operations of all transactions in order. It may yield within a large transaction. */
 export function* eachOperation(
   { size, begin, end }: TransactionHistory,
-  meter: Meter,
+  meter: WorkMeter,
   cost: number,
   visit: (transaction: number, row: number) => void,
 ): Task {
   let transaction = 0;
   let done = 0;
   const visitBatch = (): boolean => {
-    for (let left = BATCH; left > 0 && transaction < size; left--) {
+    for (let left = BATCH_SIZE; left > 0 && transaction < size; left--) {
       const row = (begin[transaction] as number) + done++;
       if (row < (end[transaction] as number)) visit(transaction, row);
       if (row + 1 < (end[transaction] as number)) continue;
@@ -24,7 +24,7 @@ export function* eachOperation(
     return transaction < size;
   };
   while (visitBatch()) {
-    if (meter.spend(cost * BATCH)) yield;
+    if (meter.spend(cost * BATCH_SIZE)) yield;
   }
 }
 
@@ -32,9 +32,9 @@ export function* eachOperation(
 export function eachOperationOf(
   { begin, end }: TransactionHistory,
   transaction: number,
-  meter: Meter,
+  meter: WorkMeter,
   visit: (row: number) => void,
 ): Task {
   const first = begin[transaction] as number;
-  return meter.each((end[transaction] as number) - first, HEAVY, (i) => visit(first + i));
+  return meter.each((end[transaction] as number) - first, HEAVY_STEP_COST, (i) => visit(first + i));
 }

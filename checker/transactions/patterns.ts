@@ -1,11 +1,11 @@
-import type { Link } from './cycles.ts';
+import type { CycleEdge } from './cycles.ts';
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import type { Graph } from './graph.ts';
 import type { CycleClass } from './names.ts';
-import { HEAVY, type Meter, type Task } from './task.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** A class of cycles, as a finite automaton over their edge kinds. The start state is 0. */
-export interface Pattern {
+export interface CyclePattern {
   readonly name: CycleClass;
   readonly knownAs?: string;
   /** The transitions of each state: a bit mask of edge kinds, and the next state. */
@@ -14,20 +14,20 @@ export interface Pattern {
   readonly end: number;
 }
 
-const OVERWRITE = WRITE_WRITE | SESSION | REAL_TIME;
-const FLOW = OVERWRITE | WRITE_READ;
+const ORDERING_EDGES = WRITE_WRITE | SESSION | REAL_TIME;
+const NON_ANTI_EDGES = ORDERING_EDGES | WRITE_READ;
 
 /** Builds the automaton for the edge kinds `kinds` in order, followed by any number of `more`. */
-function sequence(kinds: readonly number[], more: number = 0): Pick<Pattern, 'moves' | 'end'> {
+function sequence(kinds: readonly number[], more: number = 0): Pick<CyclePattern, 'moves' | 'end'> {
   const end = kinds.length;
-  return { moves: [...kinds.map((its, i) => [[its, i + 1] as const]), [[more, end]]], end };
+  return { moves: [...kinds.map((each, i) => [[each, i + 1] as const]), [[more, end]]], end };
 }
 
-export const PATTERNS: readonly Pattern[] = [
-  { name: 'G0', ...sequence([WRITE_WRITE], OVERWRITE) },
-  { name: 'G1c', ...sequence([WRITE_READ], FLOW) },
+export const CYCLE_PATTERNS: readonly CyclePattern[] = [
+  { name: 'G0', ...sequence([WRITE_WRITE], ORDERING_EDGES) },
+  { name: 'G1c', ...sequence([WRITE_READ], NON_ANTI_EDGES) },
   { name: 'G-single', knownAs: 'read skew', ...sequence([READ_WRITE, WRITE_READ]) },
-  { name: 'G-single', ...sequence([READ_WRITE], FLOW) },
+  { name: 'G-single', ...sequence([READ_WRITE], NON_ANTI_EDGES) },
   {
     name: 'G-nonadjacent',
     knownAs: 'long fork',
@@ -37,25 +37,25 @@ export const PATTERNS: readonly Pattern[] = [
     name: 'G-nonadjacent',
     moves: [
       [[READ_WRITE, 1]],
-      [[FLOW, 2]],
+      [[NON_ANTI_EDGES, 2]],
       [
-        [FLOW, 2],
+        [NON_ANTI_EDGES, 2],
         [READ_WRITE, 3],
       ],
-      [[FLOW, 4]],
+      [[NON_ANTI_EDGES, 4]],
       [
-        [FLOW, 4],
+        [NON_ANTI_EDGES, 4],
         [READ_WRITE, 3],
       ],
     ],
     end: 4,
   },
   { name: 'G2-item', knownAs: 'write skew', ...sequence([READ_WRITE, READ_WRITE]) },
-  { name: 'G2-item', ...sequence([READ_WRITE, READ_WRITE], FLOW | READ_WRITE) },
+  { name: 'G2-item', ...sequence([READ_WRITE, READ_WRITE], NON_ANTI_EDGES | READ_WRITE) },
 ];
 
 /** Most cycles are short, so the first round follows only this many paths from each transaction. */
-const NEARBY = 100;
+const NEARBY_PATHS_MAX = 100;
 /** The edge limit of the first round: per start node, and in total. */
 const [EDGES_PER_SUSPECT, NEARBY_EDGES_MAX] = [1000, 5_000_000];
 /** The edge limit of the second round, which follows all paths from the start nodes. */
@@ -63,13 +63,13 @@ const FAR_EDGES_MAX = 100_000;
 /** Limits all work of a round, including edges that leave the component and rejected cycles. */
 const ROUND_STEPS_MAX = 100_000_000;
 
-export interface Query {
-  readonly pattern: Pattern;
+export interface PatternQuery {
+  readonly pattern: CyclePattern;
   /** The transactions from which to search first. */
   readonly suspects: readonly number[];
   /** The anti-dependencies that the cycle must not use, from reader to writer. */
   readonly avoided: ReadonlyMap<number, number>;
-  readonly isWanted: (cycle: readonly Link[]) => Task<boolean>;
+  readonly isWanted: (cycle: readonly CycleEdge[]) => Task<boolean>;
 }
 
 interface Path {
@@ -88,22 +88,26 @@ export class PatternSearch {
   readonly #graph: Graph;
   readonly #component: Int32Array;
   readonly #transactions: number;
-  readonly #meter: Meter;
-  #looked = 0;
+  readonly #meter: WorkMeter;
+  #edgesExamined = 0;
 
   /** @param transactions - the number of transaction nodes, which have the lowest numbers */
-  constructor(graph: Graph, component: Int32Array, transactions: number, meter: Meter) {
+  constructor(graph: Graph, component: Int32Array, transactions: number, meter: WorkMeter) {
     this.#meter = meter;
     this.#graph = graph;
     this.#component = component;
     this.#transactions = transactions;
   }
 
-  *find(query: Query): Task<readonly Link[] | undefined> {
+  *find(query: PatternQuery): Task<readonly CycleEdge[] | undefined> {
     const { pattern, suspects } = query;
     const nearby = Math.min(NEARBY_EDGES_MAX, EDGES_PER_SUSPECT * suspects.length);
     const rounds = [
-      { starts: suspects.length + this.#transactions, pathsMax: NEARBY, edgesMax: nearby },
+      {
+        starts: suspects.length + this.#transactions,
+        pathsMax: NEARBY_PATHS_MAX,
+        edgesMax: nearby,
+      },
       { starts: suspects.length, pathsMax: Infinity, edgesMax: FAR_EDGES_MAX },
     ];
     for (const { starts, pathsMax, edgesMax } of rounds) {
@@ -111,7 +115,7 @@ export class PatternSearch {
       if (this.#meter.spend(seenFrom.length)) yield;
       const stepsMax = this.#meter.steps + ROUND_STEPS_MAX;
       const round = { ...query, pathsMax, edgesMax, stepsMax, seenFrom };
-      this.#looked = 0;
+      this.#edgesExamined = 0;
       for (let i = 0; i < starts && !this.#isSpent(round); i++) {
         const start = i < suspects.length ? (suspects[i] as number) : i - suspects.length;
         const cycle = yield* this.#from(start, round);
@@ -122,15 +126,15 @@ export class PatternSearch {
   }
 
   #isSpent({ edgesMax, stepsMax }: Round): boolean {
-    return this.#looked >= edgesMax || this.#meter.steps >= stepsMax;
+    return this.#edgesExamined >= edgesMax || this.#meter.steps >= stepsMax;
   }
 
-  *#from(start: number, round: Round): Task<readonly Link[] | undefined> {
+  *#from(start: number, round: Round): Task<readonly CycleEdge[] | undefined> {
     const paths: Path[] = [{ node: start, state: 0, kind: 0, before: undefined }];
     for (let i = 0; i < paths.length && i < round.pathsMax && !this.#isSpent(round); i++) {
-      const looked = this.#looked;
+      const examinedBefore = this.#edgesExamined;
       const closed = this.#extend(paths, paths[i] as Path, round);
-      if (this.#meter.spend(HEAVY + this.#looked - looked)) yield;
+      if (this.#meter.spend(HEAVY_STEP_COST + this.#edgesExamined - examinedBefore)) yield;
       if (closed === undefined) continue;
       for (const path of closed) {
         const cycle = this.#links(path);
@@ -149,15 +153,15 @@ export class PatternSearch {
     const end = begin[before.node + 1] as number;
     this.#meter.steps += end - first;
     let closed: Path[] | undefined;
-    for (let edge = first; edge < end && this.#looked < edgesMax; edge++) {
+    for (let edge = first; edge < end && this.#edgesExamined < edgesMax; edge++) {
       const node = to[edge] as number;
       if (this.#component[node] !== this.#component[start]) continue;
-      this.#looked++;
+      this.#edgesExamined++;
       const kind = kinds[edge] as number;
       if (kind === READ_WRITE && avoided.get(before.node) === node) continue;
       // An edge that leaves a junction continues the edge that entered it.
       const state =
-        before.node < this.#transactions ? move(pattern, before.state, kind) : before.state;
+        before.node < this.#transactions ? nextState(pattern, before.state, kind) : before.state;
       if (node === start && state === pattern.end && closed?.at(-1)?.kind !== kind) {
         (closed ??= []).push({ node, state, kind, before });
       }
@@ -171,27 +175,27 @@ export class PatternSearch {
 
   #passes(path: Path, node: number): boolean {
     if (node >= this.#transactions) return false;
-    for (let its: Path | undefined = path; its !== undefined; its = its.before) {
-      this.#looked++;
-      if (its.node === node) return true;
+    for (let each: Path | undefined = path; each !== undefined; each = each.before) {
+      this.#edgesExamined++;
+      if (each.node === node) return true;
     }
     return false;
   }
 
-  #links(path: Path): readonly Link[] {
-    const links: Link[] = [];
+  #links(path: Path): readonly CycleEdge[] {
+    const links: CycleEdge[] = [];
     let to = path.node;
-    for (let its = path; its.before !== undefined; its = its.before) {
-      const from = its.before.node;
+    for (let each = path; each.before !== undefined; each = each.before) {
+      const from = each.before.node;
       if (from >= this.#transactions) continue;
-      links.push({ from, to, kind: its.kind });
+      links.push({ from, to, kind: each.kind });
       to = from;
     }
     return links.toReversed();
   }
 }
 
-interface Round extends Query {
+interface Round extends PatternQuery {
   readonly pathsMax: number;
   readonly edgesMax: number;
   readonly stepsMax: number;
@@ -200,7 +204,7 @@ interface Round extends Query {
 }
 
 /** Returns the next automaton state, or -1 if the pattern allows no such edge in this state. */
-function move({ moves }: Pattern, state: number, kind: number): number {
-  for (const its of moves[state] ?? []) if ((its[0] & kind) !== 0) return its[1];
+function nextState({ moves }: CyclePattern, state: number, kind: number): number {
+  for (const each of moves[state] ?? []) if ((each[0] & kind) !== 0) return each[1];
   return -1;
 }

@@ -13,7 +13,7 @@ export interface TransactionError {
   readonly file?: string;
 }
 
-type Result =
+type ReadResult =
   | { readonly ok: true; readonly history: TransactionHistory; readonly isTorn: boolean }
   | { readonly ok: false; readonly error: TransactionError };
 
@@ -28,7 +28,7 @@ const HEAD_BYTES = 1 << 16;
  */
 export class TransactionReader {
   #fast: FastTransactionReader | undefined = new FastTransactionReader();
-  #pieces: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   /** The values that were appended or written. Complete after `finish`. */
   appended: readonly number[] = [];
 
@@ -38,40 +38,42 @@ export class TransactionReader {
   }
 
   /** Reads a chunk. No chunk may follow an error. Some errors are reported only by `finish`. */
-  push(piece: Uint8Array): TransactionError | undefined {
-    this.#pieces.push(new Uint8Array(piece));
-    if (this.#fast === undefined || this.#fast.push(piece)) return undefined;
+  push(chunk: Uint8Array): TransactionError | undefined {
+    this.#chunks.push(new Uint8Array(chunk));
+    if (this.#fast === undefined || this.#fast.push(chunk)) return undefined;
     this.#fast = undefined;
-    const read = this.#readGenerally(false);
+    const read = this.#readWithGeneralReader(false);
     return read.ok ? undefined : read.error;
   }
 
   /** Returns the history. Call it once, after the last chunk. */
-  finish(): Result {
+  finish(): ReadResult {
     const history = this.#fast?.finish();
     if (history === undefined) this.#fast = undefined;
-    const result: Result =
-      history === undefined ? this.#readGenerally(true) : { ok: true, history, isTorn: false };
-    this.#pieces = [];
+    const result: ReadResult =
+      history === undefined
+        ? this.#readWithGeneralReader(true)
+        : { ok: true, history, isTorn: false };
+    this.#chunks = [];
     if (result.ok) this.appended = result.history.appended;
     return result;
   }
 
-  /** @param isWhole - false if more input may follow */
-  #readGenerally(isWhole: boolean): Result {
+  /** @param isComplete - false if more input may follow */
+  #readWithGeneralReader(isComplete: boolean): ReadResult {
     const decoder = new TextDecoder();
     let head = '';
-    for (const piece of this.#pieces) {
+    for (const chunk of this.#chunks) {
       if (head.length >= HEAD_BYTES) break;
-      head += decoder.decode(piece.subarray(0, HEAD_BYTES), { stream: true });
+      head += decoder.decode(chunk.subarray(0, HEAD_BYTES), { stream: true });
     }
     const reading = { nil: 'absent', isTransactional: true, isIndependent: 'auto' } as const;
     const reader = openColumns(detectFormat(head) ?? 'edn', reading);
-    for (const piece of this.#pieces) {
-      const error = reader.push(piece);
+    for (const chunk of this.#chunks) {
+      const error = reader.push(chunk);
       if (error !== undefined) return { ok: false, error };
     }
-    const read = reader.finish(isWhole);
+    const read = reader.finish(isComplete);
     if (!read.ok) return read;
     const history = transactionsOf(read.history);
     if ('message' in history) return { ok: false, error: history };

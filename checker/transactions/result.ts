@@ -1,13 +1,13 @@
 import { CheckerBug } from '../assert.ts';
 import { type Anomaly, refutes, type Step } from './anomaly.ts';
-import { Budget, type TransactionOptions } from './budget.ts';
+import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import { decideTransactions } from './check.ts';
-import { describedEdges } from './describe-cycle.ts';
+import { selectDescribedEdges } from './describe-cycle.ts';
 import { describeTransaction } from './describe.ts';
 import type { UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import { type Level, LEVELS } from './levels.ts';
-import { Meter, runTask, type Task } from './task.ts';
+import { WorkMeter, runTask, type Task } from './task.ts';
 import { CycleVerifier } from './verify-cycle.ts';
 import type { RepeatedValueError } from './writes.ts';
 
@@ -101,7 +101,7 @@ export function* decideIsolation(
   options: IsolationOptions = {},
 ): Generator<void, IsolationResult | RepeatedValueError> {
   const { isVerified = true, onDecided, wanted = isolation } = options;
-  const budget = new Budget(options);
+  const budget = new IsolationBudget(options);
   const verdict = yield* decideTransactions(history, budget, wanted);
   if ('message' in verdict) return verdict;
   onDecided?.();
@@ -119,7 +119,7 @@ export function* decideIsolation(
     ...(unknownReasons && { unknownReasons }),
     strongest: verdict.strongest,
     anomalies: verdict.anomalies
-      .map((anomaly) => reported(history, anomaly, isolation))
+      .map((anomaly) => toReportedAnomaly(history, anomaly, isolation))
       .toSorted((a, b) => Number(a.isAllowed) - Number(b.isAllowed)),
     completed: verdict.committed,
     crashed: verdict.crashed,
@@ -128,17 +128,21 @@ export function* decideIsolation(
 }
 
 function* verifyAll(history: TransactionHistory, anomalies: readonly Anomaly[]): Task {
-  const verifier = new CycleVerifier(history, new Meter());
+  const verifier = new CycleVerifier(history, new WorkMeter());
   for (const { name, cycle = [] } of anomalies) {
     if ((yield* verifier.verify(cycle)) === undefined) continue;
     throw new CheckerBug(`the reported ${name} cycle failed verification against the history`);
   }
 }
 
-function reported(history: TransactionHistory, anomaly: Anomaly, level: Level): ReportedAnomaly {
+function toReportedAnomaly(
+  history: TransactionHistory,
+  anomaly: Anomaly,
+  level: Level,
+): ReportedAnomaly {
   const { name, knownAs = null, transactions, sentences, reasons = [], cycle = [] } = anomaly;
-  const places = new Map(transactions.map((row, i) => [row, i]));
-  const edges = describedEdges(cycle);
+  const indexes = new Map(transactions.map((row, i) => [row, i]));
+  const edges = selectDescribedEdges(cycle);
   return {
     name,
     knownAs,
@@ -149,7 +153,7 @@ function reported(history: TransactionHistory, anomaly: Anomaly, level: Level): 
     sentences,
     reasons,
     edges: edges.map((step) => ({
-      from: places.get(step.from) ?? 0,
+      from: indexes.get(step.from) ?? 0,
       type: step.type,
       key: 'key' in step ? history.nameOfKey(step.key) : null,
     })),

@@ -2,11 +2,17 @@ import { expect, test } from 'vitest';
 import type { TransactionHistory } from './history.ts';
 import type { Level } from './levels.ts';
 import { type IsolationResult, judgeIsolation } from './result.ts';
-import { agreed } from './testing/cross-check.ts';
-import { historyOf, OBJECTS, type Setting, shortly } from './testing/small-history.ts';
+import { checkAgainstBruteForce } from './testing/cross-check.ts';
+import {
+  buildHistory,
+  KEY_TYPES,
+  type HistoryAssumptions,
+  parseTransactions,
+} from './testing/small-history.ts';
 import { findRepeatedWrite } from './writes.ts';
 
-const together = (text: string) => shortly(text.split(' | '), { isConcurrent: true });
+const parseConcurrent = (text: string) =>
+  parseTransactions(text.split(' | '), { isConcurrent: true });
 
 function judge(history: TransactionHistory, level: Level = 'serializable'): IsolationResult {
   const result = judgeIsolation(history, level);
@@ -18,7 +24,7 @@ test.each([[[0]], ['unknown']] as const)(
   'a write skew on registers with the initial value %j is explained with the recorded values',
   (state) => {
     const setting = { initial: { x: state, y: state } };
-    const result = judge(historyOf(together('rx0 wy1 | ry0 wx1'), 'registers', setting));
+    const result = judge(buildHistory(parseConcurrent('rx0 wy1 | ry0 wx1'), 'registers', setting));
     expect(result.strongest).toEqual(['strong-snapshot-isolation']);
     expect(result.anomalies).toMatchObject([
       {
@@ -58,34 +64,39 @@ test.each([
   ],
 ] as const)(
   '%s that start as %j: %s contradicts the initial state',
-  (objects, x, text, sentence) => {
-    const { anomalies, strongest } = agreed(together(text), objects, { initial: { x } });
+  (objects, x, text, explanation) => {
+    const { anomalies, strongest } = checkAgainstBruteForce(parseConcurrent(text), objects, {
+      initial: { x },
+    });
     expect(strongest).toEqual([]);
     expect(anomalies[0]).toMatchObject({
       name: 'wrong-initial-state',
-      sentences: [expect.stringContaining(sentence)],
+      sentences: [expect.stringContaining(explanation)],
     });
   },
 );
 
-test.each(OBJECTS)(
+test.each(KEY_TYPES)(
   '%s: a write of the initial value is ambiguous only if it is read',
   (objects) => {
-    const setting: Setting = { initial: { x: [7] } };
-    const read = historyOf(together('rx7 | ax7'), objects, setting);
+    const setting: HistoryAssumptions = { initial: { x: [7] } };
+    const read = buildHistory(parseConcurrent('rx7 | ax7'), objects, setting);
     expect(findRepeatedWrite(read)).toMatchObject({ kind: 'repeated-value', line: 2 });
     expect(judgeIsolation(read, 'serializable')).toEqual(findRepeatedWrite(read));
-    const unread = historyOf(together('ax1 | ax7'), objects, setting);
+    const unread = buildHistory(parseConcurrent('ax1 | ax7'), objects, setting);
     expect(findRepeatedWrite(unread)).toBeUndefined();
     expect(judge(unread).valid).toBe(true);
   },
 );
 
-test.each(OBJECTS)(
+test.each(KEY_TYPES)(
   '%s: without real-time data, the strict levels are unknown unless a weaker level is violated',
   (objects) => {
     const check = (texts: readonly string[]): IsolationResult =>
-      judge(historyOf(shortly(texts), objects, { lacksRealTime: true }), 'strict-serializable');
+      judge(
+        buildHistory(parseTransactions(texts), objects, { lacksRealTime: true }),
+        'strict-serializable',
+      );
     expect(check(['1:ax1', '2:rx'])).toMatchObject({
       valid: 'unknown',
       strongest: ['strong-session-serializable'],
@@ -104,7 +115,7 @@ test.each(OBJECTS)(
 
 test('transactions from merged logs are identified by file and line', () => {
   const merged = (text: string): TransactionHistory => ({
-    ...historyOf(together(text), 'lists'),
+    ...buildHistory(parseConcurrent(text), 'lists'),
     fileOf: (transaction) => `client-${transaction}.edn`,
   });
   expect(judge(merged('!ax1 | rx1')).anomalies[0]?.transactions).toEqual([

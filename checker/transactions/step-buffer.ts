@@ -3,16 +3,16 @@ import { NULL, type Values } from '../history/values.ts';
 
 /** The names of the micro-operations. A verb is an index into this list. */
 export const VERBS: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
-const R = 0;
-export const APPEND_TO = 1;
-export const W = 2;
-const READ = 3;
+const VERB_R = 0;
+export const VERB_APPEND = 1;
+export const VERB_W = 2;
+const VERB_READ = 3;
 
 /** The list length that marks an operation with a scalar value. */
 export const SINGLE = -1;
 
 export function isRead(verb: number): boolean {
-  return verb === R || verb === READ;
+  return verb === VERB_R || verb === VERB_READ;
 }
 
 /** A reusable buffer for the micro-operations of one event. Keys and values are value ids. */
@@ -54,11 +54,11 @@ export class StepBuffer {
       return id === NULL ? undefined : 'a transaction has no list of operations';
     for (const step of steps) {
       const parts = values.elements(step);
-      const word = values.value(parts?.[0] ?? step);
-      const verb = typeof word === 'string' && parts !== undefined ? VERBS.indexOf(word) : -1;
+      const name = values.value(parts?.[0] ?? step);
+      const verb = typeof name === 'string' && parts !== undefined ? VERBS.indexOf(name) : -1;
       if (verb < 0 || parts === undefined) {
         return (
-          `unknown operation ${canonicalJson(word).slice(0, 40)} in a transaction, expected ` +
+          `unknown operation ${canonicalJson(name).slice(0, 40)} in a transaction, expected ` +
           '"append", "w" or "r"'
         );
       }
@@ -66,7 +66,7 @@ export class StepBuffer {
       if (key === undefined) return 'an operation has no key';
       if (parts.length > 3)
         return 'an operation has more than three elements, expected [function, key, value]';
-      if (verb === APPEND_TO && parts.length < 3) return 'an append has no value';
+      if (verb === VERB_APPEND && parts.length < 3) return 'an append has no value';
       // `[:r x]` is short for `[:r x nil]`.
       const value = parts[2] ?? NULL;
       const list = isRead(verb) && !hasRegisters ? values.elements(value) : undefined;
@@ -80,7 +80,7 @@ export class StepBuffer {
   }
 
   /** Returns true if both buffers have the same operations, ignoring the results of reads. */
-  hasRequestOf({ numbers, used }: StepBuffer): boolean {
+  hasSameRequest({ numbers, used }: StepBuffer): boolean {
     if (used !== this.used) return false;
     for (let i = 0; i < used; i += 4) {
       const compared = isRead(numbers[i] as number) ? 2 : 3;

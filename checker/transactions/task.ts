@@ -4,12 +4,12 @@ export type Task<T = void> = Generator<void, T, void>;
 /** A step is roughly one visit of an edge: 10 to 100 ns, depending on the processor cache. */
 const STEPS_PER_SLICE = 250_000;
 /** The cost in steps of a loop iteration that allocates objects or uses hash tables. */
-export const HEAVY = 8;
+export const HEAVY_STEP_COST = 8;
 /** The length of the runs that the built-in sort handles without yielding. */
 const RUN_LENGTH = 1 << 14;
 
 /** Counts the steps of a task and divides them into slices. The task yields after each slice. */
-export class Meter {
+export class WorkMeter {
   steps = 0;
   #sliceEnd = STEPS_PER_SLICE;
 
@@ -34,7 +34,7 @@ export class Meter {
     const runs: T[][] = [];
     yield* this.each(Math.ceil(items.length / RUN_LENGTH), 0, (i) => {
       const run = items.slice(i * RUN_LENGTH, (i + 1) * RUN_LENGTH).sort(compare);
-      this.steps += HEAVY * run.length;
+      this.steps += HEAVY_STEP_COST * run.length;
       runs.push(run);
     });
     while (runs.length > 1) {

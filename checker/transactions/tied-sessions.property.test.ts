@@ -1,37 +1,42 @@
 import { expect, test } from 'vitest';
-import { runs } from '../testing/runs.ts';
+import { scaleRuns } from '../testing/runs.ts';
 import { checkTransactions } from './check.ts';
 import { levelsByBruteForce } from './testing/brute-force.ts';
 import { drawHistory } from './testing/draw-history.ts';
-import { linesOf, OBJECTS, readText, type SmallTransaction } from './testing/small-history.ts';
+import {
+  toJsonLines,
+  KEY_TYPES,
+  readText,
+  type SmallTransaction,
+} from './testing/small-history.ts';
 import { verifyCycle } from './verify-cycle.ts';
 
 /** Makes each transaction start exactly when the previous one of its process ends. */
-function tied(all: readonly SmallTransaction[]): readonly SmallTransaction[] {
-  return all.map((its) => {
+function tieSessionTimes(all: readonly SmallTransaction[]): readonly SmallTransaction[] {
+  return all.map((txn) => {
     const ends = all.filter(
-      (other) => other.process === its.process && other.complete < its.invoke,
+      (other) => other.process === txn.process && other.complete < txn.invoke,
     );
     return ends.length === 0
-      ? its
-      : { ...its, invoke: Math.max(...ends.map(({ complete }) => complete)) };
+      ? txn
+      : { ...txn, invoke: Math.max(...ends.map(({ complete }) => complete)) };
   });
 }
 
-test.each(OBJECTS)(
+test.each(KEY_TYPES)(
   '%s: session levels agree with brute force when a transaction starts as its predecessor ends',
   (objects) => {
     let brokenBySession = 0;
-    for (let seed = 0; seed < runs(4000, 10); seed++) {
-      const small = tied(drawHistory(seed));
-      const rows = small.map((its) => {
-        const { type, value } = JSON.parse(linesOf([its], objects).split('\n')[1] ?? '');
+    for (let seed = 0; seed < scaleRuns(4000, 10); seed++) {
+      const small = tieSessionTimes(drawHistory(seed));
+      const rows = small.map((txn) => {
+        const { type, value } = JSON.parse(toJsonLines([txn], objects).split('\n')[1] ?? '');
         return JSON.stringify({
           type,
-          process: its.process,
+          process: txn.process,
           value,
-          start: its.invoke,
-          end: its.complete,
+          start: txn.invoke,
+          end: txn.complete,
         });
       });
       const history = readText(`${rows.toReversed().join('\n')}\n`);

@@ -1,13 +1,13 @@
-import { type Edges, REAL_TIME, SESSION } from './edges.ts';
+import { type DependencyEdges, REAL_TIME, SESSION } from './edges.ts';
 import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
-import type { Meter, Task } from './task.ts';
+import type { WorkMeter, Task } from './task.ts';
 
 /** Adds the session edges, and the real-time edges if the history records real time. */
 export function* addTimeOrder(
   history: TransactionHistory,
   happened: Uint8Array,
-  edges: Edges,
-  meter: Meter,
+  edges: DependencyEdges,
+  meter: WorkMeter,
 ): Task {
   yield* addSessions(history, happened, edges, meter);
   if (history.lacksRealTime !== true) yield* addRealTime(history, happened, edges, meter);
@@ -20,8 +20,8 @@ export function* addTimeOrder(
 function* addRealTime(
   { size, events, invoke, complete }: TransactionHistory,
   happened: Uint8Array,
-  edges: Edges,
-  meter: Meter,
+  edges: DependencyEdges,
+  meter: WorkMeter,
 ): Task {
   const ended = new Int32Array(events).fill(-1);
   for (let i = 0; i < size; i++) {
@@ -54,16 +54,16 @@ function* addRealTime(
 function* addSessions(
   { size, process, complete }: TransactionHistory,
   happened: Uint8Array,
-  edges: Edges,
-  meter: Meter,
+  edges: DependencyEdges,
+  meter: WorkMeter,
 ): Task {
   const last = new Map<number, number>();
   yield* meter.each(size, 3, (i) => {
-    const its = process[i] as number;
-    if (happened[i] === 0 || its === NO_PROCESS) return;
-    const before = last.get(its);
+    const session = process[i] as number;
+    if (happened[i] === 0 || session === NO_PROCESS) return;
+    const before = last.get(session);
     if (before !== undefined) edges.add(before, i, SESSION);
     // A crashed transaction may take effect after the later ones of its process.
-    if (complete[i] !== NEVER) last.set(its, i);
+    if (complete[i] !== NEVER) last.set(session, i);
   });
 }

@@ -1,9 +1,9 @@
 import type { TransactionHistory } from './history.ts';
-import { Meter, type Task } from './task.ts';
+import { WorkMeter, type Task } from './task.ts';
 import { WriteIndex } from './writes.ts';
 
 /** A value that a read returned, and that no transaction wrote to its key. */
-export interface Unwritten {
+export interface UnwrittenValue {
   readonly value: number;
   /** Whether an alternative spelling of the value was written to the key. */
   readonly hasTwin: boolean;
@@ -18,11 +18,11 @@ const FOUND_MAX = 10_000;
  *
  * @param twinOf - returns an alternative spelling of a value
  */
-export function* unwrittenValues(
+export function* findUnwrittenValues(
   history: TransactionHistory,
   twinOf: (value: number) => number,
   isOver: () => boolean,
-): Task<readonly Unwritten[]> {
+): Task<readonly UnwrittenValue[]> {
   const task = search(history, twinOf);
   for (let step = task.next(); ; step = task.next()) {
     if (step.done === true) return step.value;
@@ -34,10 +34,10 @@ export function* unwrittenValues(
 function* search(
   history: TransactionHistory,
   twinOf: (value: number) => number,
-): Task<Unwritten[]> {
-  const meter = new Meter();
+): Task<UnwrittenValue[]> {
+  const meter = new WorkMeter();
   const writes = yield* WriteIndex.build(history, meter);
-  const found: Unwritten[] = [];
+  const found: UnwrittenValue[] = [];
   if ('message' in writes) return found;
   for (const { key, values } of history.versions) {
     let isLeading = true;

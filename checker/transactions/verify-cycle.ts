@@ -8,7 +8,7 @@ import {
   valueAt,
 } from './history.ts';
 import { eachOperation } from './operations.ts';
-import { HEAVY, Meter, runTask, type Task } from './task.ts';
+import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
 
 type Cycle = readonly Step[];
 type DataStep = Extract<Step, { readonly key: number }>;
@@ -16,17 +16,17 @@ type DataStep = Extract<Step, { readonly key: number }>;
 type Writers = ReadonlyMap<number, ReadonlyMap<number | undefined, number>>;
 
 /** An assumption that is never discharged, for an edge that the history does not support. */
-const UNTRUE = 'untrue';
+const UNSUPPORTED = 'untrue';
 
 /** Verifies a cycle against the history alone. Returns the first invalid edge, if any. */
 export function verifyCycle(history: TransactionHistory, cycle: Cycle): Step | undefined {
-  return runTask(new CycleVerifier(history, new Meter()).verify(cycle));
+  return runTask(new CycleVerifier(history, new WorkMeter()).verify(cycle));
 }
 
 /** Verifies cycles against the history. It shares no index and no inference with the checker. */
 export class CycleVerifier {
   readonly #history: TransactionHistory;
-  readonly #meter: Meter;
+  readonly #meter: WorkMeter;
   /** The crashed transactions with a write that was read. Computed on demand. */
   #seenCrashed: ReadonlySet<number> | undefined;
   /** The writers of the keys whose initial state is unknown. Computed on demand. */
@@ -35,7 +35,7 @@ export class CycleVerifier {
   #versionsByKey: ReadonlyMap<number, readonly number[]> | undefined;
   readonly #indexes = new Map<number, ReadonlyMap<number, number>>();
 
-  constructor(history: TransactionHistory, meter: Meter) {
+  constructor(history: TransactionHistory, meter: WorkMeter) {
     this.#history = history;
     this.#meter = meter;
   }
@@ -51,8 +51,8 @@ export class CycleVerifier {
       const all = new Set<string>();
       for (const [i, step] of steps.entries()) {
         const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
-        const shown = isLinked && (yield* this.#shows(step));
-        if (shown === false) all.add(UNTRUE);
+        const shown = isLinked && (yield* this.#supports(step));
+        if (shown === false) all.add(UNSUPPORTED);
         if (shown === 'if-ordered' && 'after' in step) {
           const { key, before, after, otherwise = [] } = step;
           const opposite = `${key} ${after} ${before}`;
@@ -60,14 +60,14 @@ export class CycleVerifier {
           const open =
             otherwise.length === 0
               ? [`${key} ${before} ${after}`]
-              : (assumed.get(otherwise) ?? [UNTRUE]);
+              : (assumed.get(otherwise) ?? [UNSUPPORTED]);
           for (const order of open) {
             if (order !== opposite) all.add(order);
-            if (this.#meter.spend(HEAVY)) yield;
+            if (this.#meter.spend(HEAVY_STEP_COST)) yield;
           }
         }
         if (steps === cycle && all.size > 0) return step;
-        if (this.#meter.spend(4 * HEAVY)) yield;
+        if (this.#meter.spend(4 * HEAVY_STEP_COST)) yield;
       }
       assumed.set(steps, all);
     }
@@ -80,7 +80,7 @@ export class CycleVerifier {
     const entered = new Set([root]);
     const path = [{ cycle: root, next: 0 }];
     for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
-      if (this.#meter.spend(HEAVY)) yield;
+      if (this.#meter.spend(HEAVY_STEP_COST)) yield;
       const step = top.cycle[top.next++];
       if (step === undefined) {
         ordered.push(top.cycle);
@@ -93,7 +93,7 @@ export class CycleVerifier {
     return ordered;
   }
 
-  *#shows(step: Step): Task<boolean | 'if-ordered'> {
+  *#supports(step: Step): Task<boolean | 'if-ordered'> {
     const { complete, invoke, outcome, process, hasRegisters = false } = this.#history;
     const { from, to } = step;
     for (const transaction of [from, to]) {
@@ -111,10 +111,10 @@ export class CycleVerifier {
     if (step.type !== 'read-write' && this.#findWrite(from, step.key, step.before) < 0)
       return false;
     if (step.type !== 'write-read' && this.#findWrite(to, step.key, step.after) < 0) return false;
-    return yield* hasRegisters ? this.#showsOnRegister(step) : this.#showsOnList(step);
+    return yield* hasRegisters ? this.#supportsOnRegister(step) : this.#supportsOnList(step);
   }
 
-  *#showsOnRegister(step: DataStep): Task<boolean | 'if-ordered'> {
+  *#supportsOnRegister(step: DataStep): Task<boolean | 'if-ordered'> {
     const { from, to, key, before } = step;
     const findRead = (transaction: number): number | undefined =>
       this.#reads(transaction, key).find((row) => valueAt(this.#history, row) === before);
@@ -137,7 +137,7 @@ export class CycleVerifier {
     return this.#unknownKeyWriters.get(key)?.has(value) !== true;
   }
 
-  *#showsOnList(step: DataStep): Task<boolean | 'if-ordered'> {
+  *#supportsOnList(step: DataStep): Task<boolean | 'if-ordered'> {
     const { detail, version } = this.#history;
     if (step.type === 'write-write') {
       // Lists only grow, so a read must contain the first append without the second before it.
@@ -163,7 +163,7 @@ export class CycleVerifier {
   *#groupVersions(): Task<ReadonlyMap<number, readonly number[]>> {
     const { versions } = this.#history;
     const byKey = new Map<number, number[]>();
-    yield* this.#meter.each(versions.length, HEAVY, (number) => {
+    yield* this.#meter.each(versions.length, HEAVY_STEP_COST, (number) => {
       const key = versions[number]?.key as number;
       if (byKey.get(key)?.push(number) === undefined) byKey.set(key, [number]);
     });
@@ -171,12 +171,12 @@ export class CycleVerifier {
   }
 
   *#indexVersion(number: number): Task<ReadonlyMap<number, number>> {
-    if (this.#meter.spend(HEAVY)) yield;
+    if (this.#meter.spend(HEAVY_STEP_COST)) yield;
     const known = this.#indexes.get(number);
     if (known !== undefined) return known;
     const values = this.#history.versions[number]?.values ?? [];
     const indexes = new Map<number, number>();
-    yield* this.#meter.each(values.length, HEAVY, (at) => {
+    yield* this.#meter.each(values.length, HEAVY_STEP_COST, (at) => {
       if (!indexes.has(values[at] as number)) indexes.set(values[at] as number, at);
     });
     this.#indexes.set(number, indexes);
@@ -189,7 +189,7 @@ export class CycleVerifier {
     yield* eachOperation(this.#history, this.#meter, 2, (transaction, row) => {
       const key = keys[row] as number;
       if (version[row] !== APPEND || !isIncluded(transaction, key)) return;
-      this.#meter.steps += 2 * HEAVY;
+      this.#meter.steps += 2 * HEAVY_STEP_COST;
       const byValue = writers.get(key) ?? new Map<number | undefined, number>();
       writers.set(key, byValue.set(valueAt(this.#history, row), transaction));
     });

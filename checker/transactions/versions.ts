@@ -1,6 +1,6 @@
 import type { Version } from './history.ts';
 
-interface Growing extends Version {
+interface GrowableVersion extends Version {
   readonly values: number[];
 }
 
@@ -9,16 +9,16 @@ const COMPARED_MAX = 8;
 
 /** Stores the list versions that were read. A prefix of another version shares its memory. */
 export class VersionStore {
-  readonly all: Growing[] = [];
+  readonly all: GrowableVersion[] = [];
   /** The version numbers of each key. */
   readonly #ofKey: number[][] = [];
 
   /** Returns the number of a version that starts with the `length` elements from index `begin`. */
-  place(key: number, elements: readonly number[], begin: number, length: number): number {
+  intern(key: number, elements: readonly number[], begin: number, length: number): number {
     const known = (this.#ofKey[key] ??= []);
     for (let i = 0; i < known.length && i < COMPARED_MAX; i++) {
       const number = known[i] as number;
-      const { values } = this.all[number] as Growing;
+      const { values } = this.all[number] as GrowableVersion;
       const common = Math.min(length, values.length);
       let same = 0;
       while (same < common && values[same] === elements[begin + same]) same++;

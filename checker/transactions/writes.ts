@@ -1,8 +1,8 @@
-import { describeKey, locationOf } from './describe.ts';
+import { describeKey, formatLocation } from './describe.ts';
 import { APPEND, type TransactionHistory, valueAt } from './history.ts';
 import { eachOperation } from './operations.ts';
 import type { TransactionError } from './reader.ts';
-import { HEAVY, Meter, runTask, type Task } from './task.ts';
+import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
 
 /**
  * A value was written to a key twice, or a key's initial value was written and also read. A read then
@@ -25,11 +25,11 @@ export class WriteIndex {
   /** A hash table for each key, with two slots per write. A slot holds a row plus one, or 0. */
   readonly #slots: Int32Array;
   readonly #history: TransactionHistory;
-  readonly #meter: Meter;
+  readonly #meter: WorkMeter;
 
   private constructor(
     history: TransactionHistory,
-    meter: Meter,
+    meter: WorkMeter,
     owner: Int32Array,
     begin: Int32Array,
   ) {
@@ -41,7 +41,10 @@ export class WriteIndex {
     this.#slots = new Int32Array(2 * this.rows.length);
   }
 
-  static *build(history: TransactionHistory, meter: Meter): Task<WriteIndex | RepeatedValueError> {
+  static *build(
+    history: TransactionHistory,
+    meter: WorkMeter,
+  ): Task<WriteIndex | RepeatedValueError> {
     const { key, keys, version } = history;
     const owner = new Int32Array(key.length).fill(-1);
     const begin = new Int32Array(keys + 1);
@@ -61,7 +64,10 @@ export class WriteIndex {
       const slot = index.#slotOf(written, valueAt(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
       if (other >= 0)
-        error = index.#error(row, `again, as in ${locationOf(history, owner[other] as number)}`);
+        error = index.#error(
+          row,
+          `again, as in ${formatLocation(history, owner[other] as number)}`,
+        );
       index.#slots[slot] = row + 1;
       const at = next[written] as number;
       index.rows[at] = row;
@@ -99,7 +105,7 @@ export class WriteIndex {
       for (const value of state === 'unknown' ? [] : state) {
         const row = this.find(key, value);
         if (row >= 0) rewrites.add(row);
-        if (this.#meter.spend(HEAVY)) yield;
+        if (this.#meter.spend(HEAVY_STEP_COST)) yield;
       }
     }
     for (const { key, values } of rewrites.size === 0 ? [] : versions) {
@@ -107,7 +113,7 @@ export class WriteIndex {
         const row = this.find(key, value);
         if (rewrites.has(row))
           return this.#error(row, 'although the initial state already contains it');
-        if (this.#meter.spend(HEAVY)) yield;
+        if (this.#meter.spend(HEAVY_STEP_COST)) yield;
       }
     }
     return undefined;
@@ -129,6 +135,6 @@ export class WriteIndex {
 
 /** Returns the error with which the isolation checker would reject a history, in linear time. */
 export function findRepeatedWrite(history: TransactionHistory): RepeatedValueError | undefined {
-  const index = runTask(WriteIndex.build(history, new Meter()));
+  const index = runTask(WriteIndex.build(history, new WorkMeter()));
   return index instanceof WriteIndex ? undefined : index;
 }

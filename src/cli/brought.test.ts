@@ -2,15 +2,25 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UserError } from '../lib/user-error.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
-import { readingOf } from './check/read-flags.ts';
-import { BROUGHT_FOLDER, readBrought, type Brought } from '../dev/testing/brought.ts';
+import { parseReadFlags } from './check/read-flags.ts';
+import {
+  SAMPLE_HISTORY_FOLDER,
+  readSampleHistories,
+  type SampleHistory,
+} from '../dev/testing/brought.ts';
 
-async function judged(file: string, flags: Brought['flags'] = {}): Promise<readonly unknown[]> {
+async function checkFile(
+  file: string,
+  flags: SampleHistory['flags'] = {},
+): Promise<readonly unknown[]> {
   const { model, mapping, ...more } = flags;
-  const theirs = mapping === undefined ? {} : { mapping: join(BROUGHT_FOLDER, mapping) };
+  const theirs = mapping === undefined ? {} : { mapping: join(SAMPLE_HISTORY_FOLDER, mapping) };
   try {
-    const reading = await readingOf({ ...more, ...theirs });
-    const { verdict, remarks } = await judgeFile(join(BROUGHT_FOLDER, file), { model, reading });
+    const reading = await parseReadFlags({ ...more, ...theirs });
+    const { verdict, remarks } = await judgeFile(join(SAMPLE_HISTORY_FOLDER, file), {
+      model,
+      reading,
+    });
     return [verdict.valid, JSON.stringify([remarks, verdict.failures])];
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -18,6 +28,6 @@ async function judged(file: string, flags: Brought['flags'] = {}): Promise<reado
   }
 }
 
-test.each(readBrought())('$claim ($file)', async ({ file, valid, says = '', flags }) => {
-  expect(await judged(file, flags)).toEqual([valid, expect.stringMatching(new RegExp(says))]);
+test.each(readSampleHistories())('$claim ($file)', async ({ file, valid, says = '', flags }) => {
+  expect(await checkFile(file, flags)).toEqual([valid, expect.stringMatching(new RegExp(says))]);
 });

@@ -13,12 +13,15 @@ import {
   type Model,
   type Operation,
 } from '../../checker/index.ts';
-import { BEGUN_KINDS, begunHistory } from '../../checker/testing/begun-histories.ts';
-import { runs } from '../../checker/testing/runs.ts';
+import {
+  INITIAL_STATE_CASES,
+  simulateFromInitialState,
+} from '../../checker/testing/initial-state-histories.ts';
+import { scaleRuns } from '../../checker/testing/runs.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
-import { type Reading } from '../analysis/histories/read.ts';
+import { type HistoryReadSettings } from '../analysis/histories/read.ts';
 import { convertFile } from './convert/file.ts';
-import { readingOf, type ReadFlags } from './check/read-flags.ts';
+import { parseReadFlags, type ReadFlags } from './check/read-flags.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-first-states-'));
@@ -28,7 +31,7 @@ const file = join(directory, 'history.jsonl');
 const makeWriter = WRITERS.get('jsonl') as () => HistoryWriter;
 const output = join(directory, 'converted.jsonl');
 
-function written(histories: readonly (readonly Operation[])[]): void {
+function writeHistories(histories: readonly (readonly Operation[])[]): void {
   const keyed = histories.length > 1;
   let index = 0;
   const lines = histories.flatMap((operations, i) =>
@@ -48,9 +51,9 @@ function written(histories: readonly (readonly Operation[])[]): void {
   writeFileSync(file, lines.join(''));
 }
 
-async function verdictOf(flags: ReadFlags & { readonly model?: string }): Promise<unknown> {
+async function checkWithFlags(flags: ReadFlags & { readonly model?: string }): Promise<unknown> {
   const { verdict } = await judgeFile(file, {
-    reading: await readingOf(flags),
+    reading: await parseReadFlags(flags),
     model: flags.model,
     isHinting: false,
   });
@@ -58,10 +61,10 @@ async function verdictOf(flags: ReadFlags & { readonly model?: string }): Promis
 }
 
 /** Parses the flags that a hint recommends, as a shell would pass them. */
-function flagsIn(remark: string): ReadFlags & { readonly model?: string } {
-  const words = [...remark.matchAll(/--(initial|model|values) (?:'([^']*)'|(\S+))/g)];
+function parseHintFlags(hint: string): ReadFlags & { readonly model?: string } {
+  const matches = [...hint.matchAll(/--(initial|model|values) (?:'([^']*)'|(\S+))/g)];
   const of = (name: string): readonly string[] =>
-    words.filter(([, its]) => its === name).map(([, , quoted, plain]) => quoted ?? plain ?? '');
+    matches.filter(([, its]) => its === name).map(([, , quoted, plain]) => quoted ?? plain ?? '');
   const [model] = of('model');
   return {
     ...(of('initial').length === 0 ? {} : { initial: of('initial') }),
@@ -70,53 +73,57 @@ function flagsIn(remark: string): ReadFlags & { readonly model?: string } {
   };
 }
 
-async function convertedVerdict(reading: Reading): Promise<unknown> {
-  const { remarks } = await convertFile(file, output, { reading, makeWriter });
-  const { model } = flagsIn(remarks.join('\n'));
+async function checkConverted(reading: HistoryReadSettings): Promise<unknown> {
+  const { notes } = await convertFile(file, output, { reading, makeWriter });
+  const { model } = parseHintFlags(notes.join('\n'));
   return (await judgeFile(output, { model, isHinting: false })).verdict.valid;
 }
 
 /** Returns the outcome that a hint predicts for its flags, and the actual outcome. */
-async function outcomeOf(
-  remark: string,
+async function testHint(
+  hint: string,
   named: { readonly model?: string },
   { valid, failures }: JudgeVerdict,
-): Promise<{ readonly promised: unknown; readonly kept: unknown }> {
-  const flags = { ...named, ...flagsIn(remark) };
-  if (remark.startsWith('linearizable')) return { promised: true, kept: await verdictOf(flags) };
-  if (/^the .*model/.test(remark)) {
-    return { promised: [true, false], kept: [valid, await verdictOf(flags)] };
+): Promise<{ readonly predicted: unknown; readonly actual: unknown }> {
+  const flags = { ...named, ...parseHintFlags(hint) };
+  if (hint.startsWith('linearizable'))
+    return { predicted: true, actual: await checkWithFlags(flags) };
+  if (/^the .*model/.test(hint)) {
+    return { predicted: [true, false], actual: [valid, await checkWithFlags(flags)] };
   }
   // The hint starts with the numbers of invalid keys and of keys that its flags make valid.
-  const counts = (remark.match(/\d+/g) ?? []).slice(0, 2).map(Number);
-  const reading = await readingOf(flags);
+  const counts = (hint.match(/\d+/g) ?? []).slice(0, 2).map(Number);
+  const reading = await parseReadFlags(flags);
   const again = await judgeFile(file, { reading, model: flags.model, isHinting: false });
   const failed = new Set(failures.map(({ key }) => key));
   const still = again.verdict.failures.filter(({ key }) => failed.has(key)).length;
-  return { promised: counts.toSorted((a, b) => b - a), kept: [failed.size, failed.size - still] };
+  return {
+    predicted: counts.toSorted((a, b) => b - a),
+    actual: [failed.size, failed.size - still],
+  };
 }
 
 /** Counts the hints of all models, because the few histories of one model may produce none. */
 let hints = 0;
 
-describe.each(BEGUN_KINDS)('$model', (kind) => {
+describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
   const model = MODELS.get(kind.model) as Model;
   const history = fc
     .integer({ min: 0, max: 2 ** 31 })
-    .map((seed) => begunHistory(kind, model, seed));
+    .map((seed) => simulateFromInitialState(kind, model, seed));
   const some = history.filter((operations) => operations.some(({ outcome }) => outcome === 'ok'));
 
   test('converting a history with --initial preserves the verdict of checking it with --initial', async () => {
     const states = fc.constantFrom('unknown', ...kind.states.map((state) => JSON.stringify(state)));
     await fc.assert(
       fc.asyncProperty(some, states, async (operations, initial) => {
-        written([operations]);
-        const expected = await verdictOf({ initial }).catch((error: Error) => error.message);
-        const reading = await readingOf({ initial });
-        const converted = await convertedVerdict(reading).catch((error: Error) => error.message);
+        writeHistories([operations]);
+        const expected = await checkWithFlags({ initial }).catch((error: Error) => error.message);
+        const reading = await parseReadFlags({ initial });
+        const converted = await checkConverted(reading).catch((error: Error) => error.message);
         expect(converted).toBe(expected);
       }),
-      { numRuns: runs(32) },
+      { numRuns: scaleRuns(32) },
     );
   });
 
@@ -126,17 +133,17 @@ describe.each(BEGUN_KINDS)('$model', (kind) => {
         fc.array(some, { minLength: 1, maxLength: 3 }),
         fc.boolean(),
         async (histories, isNamed) => {
-          written(histories);
+          writeHistories(histories);
           const named = isNamed ? { model: kind.model } : {};
           const { remarks, verdict } = await judgeFile(file, named);
-          for (const remark of remarks) {
-            const { promised, kept } = await outcomeOf(remark, named, verdict);
-            expect([remark, kept]).toEqual([remark, promised]);
+          for (const hint of remarks) {
+            const { predicted, actual } = await testHint(hint, named, verdict);
+            expect([hint, actual]).toEqual([hint, predicted]);
             hints++;
           }
         },
       ),
-      { numRuns: runs(80) },
+      { numRuns: scaleRuns(80) },
     );
   });
 });
@@ -159,5 +166,5 @@ test('a history that returns numbers as strings gets a hint, and passes with --v
   const { verdict, remarks } = await judgeFile(file);
   expect(verdict.valid).toBe(false);
   expect(remarks).toEqual([expect.stringContaining('--values text')]);
-  expect(await verdictOf({ values: 'text' })).toBe(true);
+  expect(await checkWithFlags({ values: 'text' })).toBe(true);
 });

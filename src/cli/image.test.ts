@@ -8,13 +8,13 @@ import { createInterface } from 'node:readline';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../clusters/docker/images/index.ts';
 import { RECIPES } from '../clusters/docker/images/recipes.ts';
-import { engineHere, hasEngine } from '../dev/testing/engine-here.ts';
-import { imagesText, type ImagesJson } from './image.ts';
+import { localEngine, hasEngine } from '../dev/testing/local-engine.ts';
+import { formatImages, type ImagesJson } from './image.ts';
 
-const DOOR = path.join(import.meta.dirname, 'gong.mjs');
+const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
 
 function gong(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, 'image', ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, 'image', ...args], {
     encoding: 'utf8',
     timeout: 60_000,
     env: { ...process.env, ...env },
@@ -49,7 +49,7 @@ test('the help of gong image build lists every image', () => {
 
 test('the image table shows the tag, id, size and contents of each image', () => {
   const tools = { name: 'tools', about: 'fault tools', isNew: false };
-  const lines = imagesText({
+  const lines = formatImages({
     schema: 1,
     images: [
       {
@@ -67,7 +67,7 @@ test('the image table shows the tag, id, size and contents of each image', () =>
 
 describe.runIf(hasEngine)('with Docker', () => {
   test('an existing image is listed with its tag and digest and is not rebuilt', async () => {
-    const { tag, id } = await ensureImage(engineHere(), 'tools');
+    const { tag, id } = await ensureImage(localEngine(), 'tools');
     const built = gong(['build', 'tools', '--json']);
     expect(built.status).toBe(0);
     const about = RECIPES.tools.about;
@@ -86,10 +86,10 @@ describe.runIf(hasEngine)('with Docker', () => {
     const silent = createServer((socket) => void waiting.push(socket.on('error', () => {})));
     await once(silent.listen(0, '127.0.0.1'), 'listening');
     const proxy = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
-    const place = await mkdtemp(path.join(tmpdir(), 'gong-image-test-'));
-    const places = { TMPDIR: place, XDG_CACHE_HOME: place };
-    const env = { ...process.env, ...places, http_proxy: proxy, https_proxy: proxy };
-    const args = [DOOR, 'image', 'build', 'tools', '--from', 'packages'];
+    const directory = await mkdtemp(path.join(tmpdir(), 'gong-image-test-'));
+    const directories = { TMPDIR: directory, XDG_CACHE_HOME: directory };
+    const env = { ...process.env, ...directories, http_proxy: proxy, https_proxy: proxy };
+    const args = [ENTRY_POINT, 'image', 'build', 'tools', '--from', 'packages'];
     const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
     try {
       const ended = once(child, 'close');
@@ -97,12 +97,12 @@ describe.runIf(hasEngine)('with Docker', () => {
         if (/^tools: .*Debian/.test(line)) child.kill('SIGINT');
       }
       expect((await ended)[0]).toBe(130);
-      expect(await readdir(place)).toEqual([]);
+      expect(await readdir(directory)).toEqual([]);
     } finally {
       child.kill('SIGKILL');
       silent.close();
       for (const socket of waiting) socket.destroy();
-      await rm(place, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   });
 });

@@ -3,7 +3,7 @@ import {
   ensureImage,
   findImage,
   type Image,
-  imageNamed,
+  parseImageName,
   type ImageSource,
 } from '../clusters/docker/images/index.ts';
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
@@ -36,7 +36,7 @@ export async function imageBuildVerb(
   names: readonly string[],
   flags: ImageBuildFlags,
 ): Promise<ExitCode> {
-  const wanted = names.length === 0 ? allNames() : [...new Set(names.map(imageNamed))];
+  const wanted = names.length === 0 ? allNames() : [...new Set(names.map(parseImageName))];
   const engine = await connectEngine();
   using signals = onSignals('no more images will be built');
   const made: Image[] = [];
@@ -69,7 +69,7 @@ export async function imageListVerb(flags: { readonly json?: boolean }): Promise
 }
 
 function allNames(): readonly ImageName[] {
-  return Object.keys(RECIPES).map(imageNamed);
+  return Object.keys(RECIPES).map(parseImageName);
 }
 
 async function print(
@@ -87,10 +87,10 @@ async function print(
     return { name, about: RECIPES[name].about, tag, id, sizeBytes, isNew };
   });
   const json: ImagesJson = { schema: 1, images: rows };
-  process.stdout.write(isJson ? `${JSON.stringify(json)}\n` : imagesText(json));
+  process.stdout.write(isJson ? `${JSON.stringify(json)}\n` : formatImages(json));
 }
 
-export function imagesText({ images }: ImagesJson): string {
+export function formatImages({ images }: ImagesJson): string {
   const rows = images.map(({ name, about, tag, id, sizeBytes }) => [
     name,
     tag ?? 'not built',

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { judgeFile, type JudgeOptions } from '../analysis/judge/index.ts';
-import { judgeByOwnModel } from '../analysis/judge/own-judge.ts';
+import { judgeWithCustomModel } from '../analysis/judge/custom-model-judge.ts';
 import { convertVerb } from './convert/convert.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-jepsen-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function fileOf(name: string, text: string): string {
+function writeInput(name: string, text: string): string {
   const file = join(directory, name);
   writeFileSync(file, text);
   return file;
@@ -21,8 +21,8 @@ function edn(
 ): string {
   return operations
     .map(
-      ([f, asked, done], process) =>
-        `{:process ${process}, :type :invoke, :f :${f}, :value ${asked}}\n` +
+      ([f, input, done], process) =>
+        `{:process ${process}, :type :invoke, :f :${f}, :value ${input}}\n` +
         `{:process ${process}, :type :ok, :f :${f}, :value ${done}}\n`,
     )
     .join('');
@@ -61,7 +61,7 @@ test.each<[string, string, boolean, JudgeOptions]>([
 ])(
   'the Jepsen history %s is checked by its completion values, with the same verdict in every format',
   async (name, text, valid, options) => {
-    const file = fileOf(`${name}.edn`, text);
+    const file = writeInput(`${name}.edn`, text);
     expect((await judgeFile(file, options)).verdict.valid).toBe(valid);
     for (const to of ['jsonl', 'edn', 'csv']) {
       const output = join(directory, `${name}-converted.${to}`);
@@ -74,14 +74,14 @@ test.each<[string, string, boolean, JudgeOptions]>([
 );
 
 test('a custom model receives the result of a write separately from its argument', async () => {
-  const model = fileOf(
+  const model = writeInput(
     'list.ts',
     `export const model = {
       name: 'list', about: 'push answers the length', functions: ['push'], initial: 0,
       step: (length) => [{ state: length + 1, output: length + 1 }],
     };\n`,
   );
-  const file = fileOf('lengths.edn', edn(['push', '5', '1'], ['push', '5', '2']));
-  const { verdict, remarks } = await judgeByOwnModel(model, { name: file, paths: [file] });
+  const file = writeInput('lengths.edn', edn(['push', '5', '1'], ['push', '5', '2']));
+  const { verdict, remarks } = await judgeWithCustomModel(model, { name: file, paths: [file] });
   expect([verdict.valid, remarks]).toEqual([true, []]);
 });

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import type { ListedRun } from '../report/index.ts';
-import { listText } from './ls.ts';
+import { formatRunTable } from './ls.ts';
 import { fakeOutput } from '../dev/testing/fake-terminal.ts';
 
 const RUN: ListedRun = {
@@ -41,18 +41,18 @@ const CRASHED: ListedRun = {
   seed: '\u001B[2J\n',
 };
 
-function shownIn(
+function renderLines(
   columns: number | undefined,
   runs: readonly ListedRun[] = [RUN, CRASHED],
 ): readonly string[] {
   const stream = fakeOutput(columns === undefined ? undefined : { columns });
-  return stripVTControlCharacters(listText(runs, stream, 'results'))
+  return stripVTControlCharacters(formatRunTable(runs, stream, 'results'))
     .trimEnd()
     .split('\n');
 }
 
 test('gong ls prints every column to a pipe, regardless of width', () => {
-  const [head, run, crashed] = shownIn(undefined);
+  const [head, run, crashed] = renderLines(undefined);
   expect(head?.split(/ {2,}/)).toEqual(
     'started (UTC),verdict,exit,workload,target,nodes,nemesis,ok/s,p99,ran,seed,directory'.split(
       ',',
@@ -77,32 +77,32 @@ test('gong ls prints every column to a pipe, regardless of width', () => {
 
 test('gong ls fits the terminal width and drops the verdict and directory columns last', () => {
   for (let columns = 12; columns < 200; columns++) {
-    for (const line of shownIn(columns)) expect(line.length).toBeLessThanOrEqual(columns);
+    for (const line of renderLines(columns)) expect(line.length).toBeLessThanOrEqual(columns);
   }
-  const [head, run] = shownIn(80);
+  const [head, run] = renderLines(80);
   expect(head).toMatch(/^verdict +exit +.*nemesis +in results$/);
   expect(run).toMatch(/^INVALID .* run\/20261121T082207Z-7$/);
 });
 
 test('gong ls removes control characters that come from run files', () => {
   // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
-  expect(shownIn(undefined).join('')).not.toMatch(/[\u0000-\u001F]/);
+  expect(renderLines(undefined).join('')).not.toMatch(/[\u0000-\u001F]/);
 });
 
 test('gong ls shows settings below the run on a terminal, and as a column in a pipe', () => {
   const set = ['raft.fsync=never', 'workload.keys=2'];
   const runs = [{ ...RUN, set }, CRASHED];
-  expect(shownIn(80, runs)[2]).toBe('  set raft.fsync=never workload.keys=2');
-  expect(shownIn(80, runs)).toHaveLength(4);
-  for (const line of shownIn(20, runs)) expect(line.length).toBeLessThanOrEqual(20);
-  const [head, run, crashed] = shownIn(undefined, runs);
+  expect(renderLines(80, runs)[2]).toBe('  set raft.fsync=never workload.keys=2');
+  expect(renderLines(80, runs)).toHaveLength(4);
+  for (const line of renderLines(20, runs)) expect(line.length).toBeLessThanOrEqual(20);
+  const [head, run, crashed] = renderLines(undefined, runs);
   expect(head).toMatch(/seed +set +directory$/);
   expect(run).toContain('  raft.fsync=never workload.keys=2  ');
   expect(crashed?.indexOf('results/')).toBe(run?.indexOf('results/'));
 });
 
 test('gong ls does not show a run without operations as valid', () => {
-  const [, empty, sound] = shownIn(undefined, [
+  const [, empty, sound] = renderLines(undefined, [
     { ...RUN, valid: true, completed: 0 },
     { ...RUN, valid: true },
   ]);

@@ -2,10 +2,10 @@ import path from 'node:path';
 import { styleText } from 'node:util';
 import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
-import { published } from '../results/nothing-proved.ts';
+import { toPublishedVerdict } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { integerFlag } from '../experiments/run/flag-values.ts';
-import { coloured, type OutputStream } from '../report/text/coloured.ts';
+import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
+import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
 import { formatTable } from '../report/text/table.ts';
 
 export interface ListFlags {
@@ -17,13 +17,15 @@ export interface ListFlags {
 
 /** `gong ls`: lists the runs in a results directory, newest first. */
 export async function listVerb(flags: ListFlags): Promise<ExitCode> {
-  const limit = integerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
+  const limit = parseIntegerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
   if (flags.json === true) {
-    process.stdout.write(`${JSON.stringify({ ...list, runs: list.runs.map(published) })}\n`);
+    process.stdout.write(
+      `${JSON.stringify({ ...list, runs: list.runs.map(toPublishedVerdict) })}\n`,
+    );
     return EXIT.pass;
   }
-  process.stdout.write(listText(list.runs, process.stdout, flags.resultsDir));
+  process.stdout.write(formatRunTable(list.runs, process.stdout, flags.resultsDir));
   const { runs, total } = list;
   if (total === 0) process.stderr.write(`no runs in ${flags.resultsDir}\n`);
   if (total > runs.length) {
@@ -37,53 +39,53 @@ interface Column {
   readonly cell: (run: ListedRun) => string;
   readonly isNumber?: boolean;
   /** A narrow terminal drops the columns with the highest value first, but never 0. */
-  readonly dispensable: number;
+  readonly dropPriority: number;
 }
 
 const COLUMNS: readonly Column[] = [
-  { title: 'started (UTC)', cell: ({ startedAt }) => startedText(startedAt), dispensable: 4 },
-  { title: 'verdict', cell: verdictText, dispensable: 0 },
-  { title: 'exit', cell: exitText, dispensable: 1 },
-  { title: 'workload', cell: ({ workload }) => workload ?? '?', dispensable: 3 },
-  { title: 'target', cell: ({ target }) => target ?? '?', dispensable: 7 },
-  { title: 'nodes', cell: ({ nodes }) => shown(nodes), isNumber: true, dispensable: 8 },
-  { title: 'nemesis', cell: ({ nemesis }) => nemesis ?? '?', dispensable: 2 },
+  { title: 'started (UTC)', cell: ({ startedAt }) => startedText(startedAt), dropPriority: 4 },
+  { title: 'verdict', cell: verdictText, dropPriority: 0 },
+  { title: 'exit', cell: exitText, dropPriority: 1 },
+  { title: 'workload', cell: ({ workload }) => workload ?? '?', dropPriority: 3 },
+  { title: 'target', cell: ({ target }) => target ?? '?', dropPriority: 7 },
+  { title: 'nodes', cell: ({ nodes }) => formatNumber(nodes), isNumber: true, dropPriority: 8 },
+  { title: 'nemesis', cell: ({ nemesis }) => nemesis ?? '?', dropPriority: 2 },
   {
     title: 'ok/s',
-    cell: ({ okPerSecond }) => shown(okPerSecond === null ? null : Math.round(okPerSecond)),
+    cell: ({ okPerSecond }) => formatNumber(okPerSecond === null ? null : Math.round(okPerSecond)),
     isNumber: true,
-    dispensable: 5,
+    dropPriority: 5,
   },
-  { title: 'p99', cell: ({ p99Ns }) => duration(p99Ns), isNumber: true, dispensable: 6 },
-  { title: 'ran', cell: ({ durationNs }) => duration(durationNs), isNumber: true, dispensable: 9 },
-  { title: 'seed', cell: ({ seed }) => seed ?? '?', isNumber: true, dispensable: 10 },
+  { title: 'p99', cell: ({ p99Ns }) => duration(p99Ns), isNumber: true, dropPriority: 6 },
+  { title: 'ran', cell: ({ durationNs }) => duration(durationNs), isNumber: true, dropPriority: 9 },
+  { title: 'seed', cell: ({ seed }) => seed ?? '?', isNumber: true, dropPriority: 10 },
 ];
 
 /** This column is shown only if a listed run has a planted bug. */
 const PLANTED: Column = {
   title: 'planted bug',
   cell: ({ plantedBug }) => plantedBug ?? '',
-  dispensable: 0,
+  dropPriority: 0,
 };
 
 /** On a terminal, settings get a separate line instead, because they rarely fit in a column. */
-const SET: Column = { title: 'set', cell: ({ set }) => set.join(' '), dispensable: 0 };
+const SET: Column = { title: 'set', cell: ({ set }) => set.join(' '), dropPriority: 0 };
 
 function directoryColumn(isTerminal: boolean, resultsDir: string): Column {
   return isTerminal
     ? {
         title: `in ${resultsDir}`,
         cell: ({ directory }) => path.relative(resultsDir, directory),
-        dispensable: 0,
+        dropPriority: 0,
       }
-    : { title: 'directory', cell: ({ directory }) => directory, dispensable: 0 };
+    : { title: 'directory', cell: ({ directory }) => directory, dropPriority: 0 };
 }
 
 /**
  * Formats runs as a table. To fit a terminal, it drops optional columns, truncates long lines and
  * shows paths relative to the results directory. Other streams get the complete table.
  */
-export function listText(
+export function formatRunTable(
   runs: readonly ListedRun[],
   stream: OutputStream,
   resultsDir: string,
@@ -99,34 +101,40 @@ export function listText(
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
   const [head = '', ...rows] = fitTable(runs, columns, columnsMax);
   const body = runs.flatMap((run, i) => [
-    looked(rows[i] ?? '', run, stream),
-    ...(isTerminal ? settingLines(run, stream).map((text) => cut(text, columnsMax)) : []),
+    colourByOutcome(rows[i] ?? '', run, stream),
+    ...(isTerminal
+      ? settingLines(run, stream).map((text) => truncateMiddle(text, columnsMax))
+      : []),
   ]);
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
 }
 
 function fitTable(runs: readonly ListedRun[], columns: readonly Column[], width: number): string[] {
-  const rows = runs.map((run) => columns.map(({ cell }) => oneLine(cell(run))));
+  const rows = runs.map((run) => columns.map(({ cell }) => sanitizeCell(cell(run))));
   const alignRight = (i: number): boolean => columns[i]?.isNumber === true;
   const lines = formatTable([columns.map(({ title }) => title), ...rows], { alignRight });
-  const drop = Math.max(...columns.map(({ dispensable }) => dispensable));
-  const rest = columns.filter(({ dispensable }) => dispensable !== drop);
+  const drop = Math.max(...columns.map(({ dropPriority }) => dropPriority));
+  const rest = columns.filter(({ dropPriority }) => dropPriority !== drop);
   const isTooWide = lines.some((line) => line.length > width);
-  return isTooWide && drop > 0 ? fitTable(runs, rest, width) : lines.map((l) => cut(l, width));
+  return isTooWide && drop > 0
+    ? fitTable(runs, rest, width)
+    : lines.map((l) => truncateMiddle(l, width));
 }
 
 function settingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
-  return set.length === 0 ? [] : coloured(`  set ${oneLine(set.join(' '))}`, stream).split('\n');
+  return set.length === 0
+    ? []
+    : formatForTerminal(`  set ${sanitizeCell(set.join(' '))}`, stream).split('\n');
 }
 
-function looked(line: string, run: ListedRun, stream: NodeJS.WritableStream): string {
+function colourByOutcome(line: string, run: ListedRun, stream: NodeJS.WritableStream): string {
   if (run.exit === 0) return line;
   const isBad = run.valid === false && run.meaning !== 'known';
   return styleText(isBad ? 'red' : 'yellow', line, { stream });
 }
 
 /** Truncates a line in the middle, because its start and end are the most informative. */
-function cut(line: string, width: number): string {
+function truncateMiddle(line: string, width: number): string {
   if (line.length <= width) return line;
   const end = Math.floor((width - 1) / 2);
   return `${line.slice(0, width - 1 - end)}…${line.slice(line.length - end)}`;
@@ -149,7 +157,7 @@ function startedText(startedAt: string | null): string {
   return startedAt === null ? '?' : startedAt.slice(0, 19).replace('T', ' ');
 }
 
-function shown(value: number | null): string {
+function formatNumber(value: number | null): string {
   return value === null ? '?' : String(value);
 }
 
@@ -158,7 +166,7 @@ function duration(ns: number | null): string {
 }
 
 /** Replaces control characters, because names come from untrusted files. */
-function oneLine(cell: string): string {
+function sanitizeCell(cell: string): string {
   // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
   return cell.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, '?').slice(0, 200);
 }

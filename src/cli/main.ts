@@ -3,24 +3,24 @@
  * with 70, because Node's default exit code 1 means "violation".
  */
 import { EXIT } from '../lib/exit-codes.ts';
-import { stackOf } from '../lib/failure-message.ts';
-import { flushed, tolerateLostOutput } from './flush.ts';
+import { formatStack } from '../lib/failure-message.ts';
+import { flushOutput, ignoreOutputErrors } from './flush.ts';
 import { printFailure } from '../report/text/print-failure.ts';
-import { endedTheProcess, isFromUserCode } from '../targets/file/user-code.ts';
+import { userCodeExitError, isFromUserCode } from '../targets/file/user-code.ts';
 
 function die(error: unknown): void {
   // The run handles errors from a target file and shuts down cleanly.
   if (isFromUserCode(error)) return;
   printFailure(error);
-  if (process.argv.includes('--verbose')) process.stderr.write(stackOf(error));
+  if (process.argv.includes('--verbose')) process.stderr.write(formatStack(error));
   process.exit(EXIT.bug);
 }
-tolerateLostOutput();
+ignoreOutputErrors();
 process.on('uncaughtException', die);
 process.on('unhandledRejection', die);
 // A target file may also call process.exit, even with code 1.
 process.on('exit', () => {
-  const error = endedTheProcess();
+  const error = userCodeExitError();
   if (error === undefined) return;
   printFailure(error);
   process.exitCode = EXIT.usage;
@@ -33,5 +33,5 @@ process.channel?.unref();
 
 const { runProgram } = await import('./program.ts');
 const code = await runProgram(process.argv.slice(2));
-await flushed();
+await flushOutput();
 process.exit(code);

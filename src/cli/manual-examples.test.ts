@@ -12,7 +12,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
-import { type Block, blocksOf, manualPages, shownFile } from '../dev/testing/manual.ts';
+import {
+  type CodeBlock,
+  readCodeBlocks,
+  listManualPages,
+  readManualFile,
+} from '../dev/testing/manual.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
@@ -31,7 +36,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
  * Each command must exit with 0, or with the code in its comment (`# exit 1`). A search for a
  * planted bug must exit with 1.
  */
-const SHORTENED = `
+const SHELL_PRELUDE = `
 gong() {
   case $1 in
     run | nightly | compare | sweep | bench) "$NODE" "$DOOR" "$@" --dry-run ;;
@@ -57,37 +62,40 @@ ended() {
 `;
 
 /** The input files that the manual assumes a reader already has. */
-const BROUGHT = {
+const INPUT_FILES = {
   'history.edn':
     '{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}\n',
   'client-1.jsonl': '{"process":1,"f":"write","value":1,"start":0,"end":5}\n',
   'client-2.jsonl': '{"process":2,"f":"read","value":1,"start":6,"end":9}\n',
 };
 
-const blocks = manualPages().flatMap((page) => blocksOf(page));
+const blocks = listManualPages().flatMap((page) => readCodeBlocks(page));
 /** The files that the manual asks readers to save. */
 const shown = blocks.flatMap(({ file, text }) => (file === undefined ? [] : [{ file, text }]));
 let directory = '';
 
-interface Ended {
+interface ShellResult {
   readonly code: unknown;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-function shell(script: string): Promise<Ended> {
-  const door = path.join(ROOT, 'src/cli/gong.mjs');
+function shell(script: string): Promise<ShellResult> {
+  const entryPoint = path.join(ROOT, 'src/cli/gong.mjs');
   const noEngine = `unix://${directory}/no-engine.sock`;
-  const env = { ...process.env, NODE: process.execPath, DOOR: door, DOCKER_HOST: noEngine };
+  const env = { ...process.env, NODE: process.execPath, DOOR: entryPoint, DOCKER_HOST: noEngine };
   return new Promise((resolve) => {
-    execFile('bash', ['-c', SHORTENED + script], { cwd: directory, env }, (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    execFile(
+      'bash',
+      ['-c', SHELL_PRELUDE + script],
+      { cwd: directory, env },
+      (error, stdout, stderr) => resolve({ code: error?.code ?? 0, stdout, stderr }),
     );
   });
 }
 
 /** Returns the commands of a shell block, or the `run` steps of a workflow block. */
-function commandsOf({ language, file, text }: Block): readonly string[] {
+function extractCommands({ language, file, text }: CodeBlock): readonly string[] {
   if (file !== undefined || !['sh', 'yaml'].includes(language)) return [];
   const lines = text.replaceAll(/\\\n\s*/g, '').split('\n');
   return lines
@@ -96,13 +104,13 @@ function commandsOf({ language, file, text }: Block): readonly string[] {
 }
 
 function exitOf(command: string): string {
-  const isHunt = /gong sim .*--defect /.test(command);
-  return /# exit (\d+)/.exec(command)?.[1] ?? (isHunt ? '1' : '0');
+  const isSearch = /gong sim .*--defect /.test(command);
+  return /# exit (\d+)/.exec(command)?.[1] ?? (isSearch ? '1' : '0');
 }
 
 const PORTS = /\b7[01]0[12]\b/g;
 
-async function run(commands: readonly string[]): Promise<Ended> {
+async function run(commands: readonly string[]): Promise<ShellResult> {
   const lines = commands.map((command, i) => `${command}\nended ${exitOf(command)} ${i + 1}`);
   await using claimed = await claimPorts(4);
   const script = lines
@@ -123,35 +131,35 @@ beforeAll(async () => {
   for (const name of ['node_modules', 'package.json', 'src']) {
     symlinkSync(path.join(ROOT, name), path.join(directory, name));
   }
-  const brought = Object.entries(BROUGHT).map(([file, text]) => ({ file, text }));
+  const brought = Object.entries(INPUT_FILES).map(([file, text]) => ({ file, text }));
   for (const { file: name, text } of [...brought, ...shown]) {
     writeFileSync(path.join(directory, name), text);
     if (name.endsWith('.sh')) chmodSync(path.join(directory, name), 0o755);
   }
   // This run creates `results/latest` with faults to replay. Its sanity checks need not pass.
-  const begun = await shell(
+  const firstRun = await shell(
     '"$NODE" "$DOOR" run --nodes 3 --duration 5s --nemesis kill:one --nemesis-interval 2s',
   );
-  expect([0, 5], begun.stderr).toContain(begun.code);
+  expect([0, 5], firstRun.stderr).toContain(firstRun.code);
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Returns the commands of a page that fail, and the documented output that they do not print. */
-async function problemsOf(page: string): Promise<readonly string[]> {
+async function checkPage(page: string): Promise<readonly string[]> {
   const problems: string[] = [];
   let printed: string | undefined;
-  for (const block of blocksOf(page)) {
-    const place = `${page}:${block.line}`;
+  for (const block of readCodeBlocks(page)) {
+    const location = `${page}:${block.line}`;
     if (block.language === 'text' && block.isNext && printed !== undefined) {
-      const said = printed;
+      const output = printed;
       const lines = withoutTime(block.text).trimEnd().split('\n');
-      const never = lines.filter((line) => !said.includes(line));
-      problems.push(...never.map((line) => `${place} was not printed: ${line}`));
+      const never = lines.filter((line) => !output.includes(line));
+      problems.push(...never.map((line) => `${location} was not printed: ${line}`));
     }
-    const commands = commandsOf(block);
+    const commands = extractCommands(block);
     if (commands.length === 0) continue;
     const { code, stdout, stderr } = await run(commands);
-    if (code !== 0) problems.push(`${place} exited with ${String(code)}: ${stderr}`);
+    if (code !== 0) problems.push(`${location} exited with ${String(code)}: ${stderr}`);
     // A dry run does not print the output of a real run.
     const isPlanned = commands.some((command) => /gong (run|bench)\b/.test(command));
     printed = isPlanned ? undefined : withoutTime(stdout);
@@ -159,10 +167,10 @@ async function problemsOf(page: string): Promise<readonly string[]> {
   return problems;
 }
 
-test.each(manualPages())(
+test.each(listManualPages())(
   'every command in %s works and prints the documented output',
   async (page) => {
-    expect(await problemsOf(page)).toEqual([]);
+    expect(await checkPage(page)).toEqual([]);
   },
 );
 
@@ -184,26 +192,26 @@ const COMPILED = {
 };
 
 test('every TypeScript example in the manual matches a type-checked file', () => {
-  const pieces = blocks.filter(({ language }) => language === 'ts');
-  expect(new Set(pieces.map(({ file }) => file))).toEqual(new Set(Object.keys(COMPILED)));
+  const examples = blocks.filter(({ language }) => language === 'ts');
+  expect(new Set(examples.map(({ file }) => file))).toEqual(new Set(Object.keys(COMPILED)));
   for (const [name, file] of Object.entries(COMPILED)) {
     const text = readFileSync(path.join(ROOT, file), 'utf8')
       .replace("'../../index.ts'", "'gong/checker'")
       .replace("'../../models/examples/", "'./");
-    expect(shownFile(name), file).toBe(text);
+    expect(readManualFile(name), file).toBe(text);
   }
 });
 
 test('the example target file has at most 60 lines', () => {
-  expect(shownFile('my-target.ts').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
+  expect(readManualFile('my-target.ts').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
 });
 
 test('the checker examples print the documented output', async () => {
-  const said = vi.spyOn(console, 'log').mockImplementation(() => {});
+  const output = vi.spyOn(console, 'log').mockImplementation(() => {});
   await import('../../checker/testing/examples/stale-read.ts');
   await import('../../checker/testing/examples/check-account.ts');
   await import('../../checker/testing/examples/lost-update.ts');
-  expect(said.mock.calls).toEqual([
+  expect(output.mock.calls).toEqual([
     [false, expect.stringMatching(/\b1\b.*\b2\b/)],
     [[]],
     [false, 'lost-update'],
@@ -211,7 +219,7 @@ test('the checker examples print the documented output', async () => {
 });
 
 test('every JSON example in the manual parses', () => {
-  const pieces = blocks.filter(({ language }) => /^jsonl?$/.test(language));
-  expect(pieces.length).toBeGreaterThan(2);
-  for (const { text } of pieces) expect(() => JSON.parse(text)).not.toThrow();
+  const examples = blocks.filter(({ language }) => /^jsonl?$/.test(language));
+  expect(examples.length).toBeGreaterThan(2);
+  for (const { text } of examples) expect(() => JSON.parse(text)).not.toThrow();
 });

@@ -7,10 +7,10 @@ import { nemeses } from '../../nemesis/index.ts';
 import { CLUSTERS } from '../experiments/run/clusters.ts';
 import { describeNemeses, describeShapes, nemesesAsJson, type NemesesJson } from './nemeses.ts';
 
-const DOOR = path.join(import.meta.dirname, 'gong.mjs');
+const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
 
 function gong(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, ...args], {
     encoding: 'utf8',
     timeout: 30_000,
   });
@@ -86,16 +86,16 @@ describe('gong nemeses', () => {
 describe('gong run --schedule', () => {
   const kill = { kind: 'kill', shape: 'one', at: '5s', duration: '2s', nodes: ['n2'] };
 
-  function scheduled(faults: readonly object[], ...args: readonly string[]) {
-    const place = mkdtempSync(path.join(tmpdir(), 'gong-scheduled-'));
-    onTestFinished(() => rmSync(place, { recursive: true, force: true }));
-    const file = path.join(place, 'faults.json');
+  function dryRunSchedule(faults: readonly object[], ...args: readonly string[]) {
+    const directory = mkdtempSync(path.join(tmpdir(), 'gong-scheduled-'));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const file = path.join(directory, 'faults.json');
     writeFileSync(file, JSON.stringify({ schema: 1, faults }));
     return { file, ...gong('run', '--dry-run', '--json', '--schedule', file, ...args) };
   }
 
   test('a dry run lists the affected nodes, and its JSON output is itself a valid schedule', () => {
-    const { status, stdout, stderr, file } = scheduled([kill]);
+    const { status, stdout, stderr, file } = dryRunSchedule([kill]);
     expect(status).toBe(0);
     expect(stderr).toMatch(/kill:one .*n2 .*5\.000 s .*2\.00 s/);
     writeFileSync(file, `\uFEFF${stdout}`, 'utf16le');
@@ -115,7 +115,7 @@ describe('gong run --schedule', () => {
     ['with an unknown node', kill, ['--nodes', '1'], 'GONG-E125'],
     ['that is longer than the run', kill, ['--duration', '6s'], 'GONG-E126'],
   ])('a schedule %s is a usage error with a reason and a fix', (_, fault, args, code) => {
-    const { status, stderr } = scheduled([fault], ...args);
+    const { status, stderr } = dryRunSchedule([fault], ...args);
     expect(stderr).toContain(code);
     expect(stderr).toMatch(/\n {2}why {3}.+\n {2}fix {3}.+/);
     expect(status).toBe(64);
@@ -123,7 +123,7 @@ describe('gong run --schedule', () => {
 
   test('a schedule with a missing script is rejected', () => {
     const exec = { kind: 'exec', shape: './no-such-script.sh', at: '5s', duration: '2s' };
-    expect(scheduled([exec])).toMatchObject({
+    expect(dryRunSchedule([exec])).toMatchObject({
       status: 64,
       stderr: expect.stringContaining('GONG-E150') as unknown,
     });

@@ -4,7 +4,7 @@ import { nemeses } from '../../nemesis/index.ts';
 import { formatTable } from '../report/text/table.ts';
 import { CLUSTERS, type ClusterKind } from '../experiments/run/clusters.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { oneOf } from '../experiments/run/flag-values.ts';
+import { requireOneOf } from '../experiments/run/flag-values.ts';
 
 export interface NemesesFlags {
   readonly json?: boolean;
@@ -17,7 +17,7 @@ export interface NemesesFlags {
  * @throws UserError (`usage`, GONG-E063) for an unknown kind
  */
 export function nemesesVerb(kind: string | undefined, flags: NemesesFlags): ExitCode {
-  if (kind !== undefined) oneOf('gong nemeses', kind, nemeses.keys());
+  if (kind !== undefined) requireOneOf('gong nemeses', kind, nemeses.keys());
   const all = [...nemeses.values()].filter((one) => kind === undefined || one.kind === kind);
   const describe = kind === undefined ? describeNemeses : describeShapes;
   const text =
@@ -64,7 +64,7 @@ export function nemesesAsJson(all: readonly Nemesis[], clusters: Clusters): Neme
       kind,
       about,
       requires,
-      clusters: capable(requires, clusters),
+      clusters: supportingClusters(requires, clusters),
       takesOwnWord: nemesis.shapeNamed !== undefined,
       shapes: shapes.map(({ shape, about: what, nodesMin, hitsLeader, evidence }) => {
         return { shape, about: what, nodesMin, hitsLeader, evidence: namesOf(evidence) };
@@ -73,7 +73,7 @@ export function nemesesAsJson(all: readonly Nemesis[], clusters: Clusters): Neme
   };
 }
 
-function capable(requires: Nemesis['requires'], clusters: Clusters): readonly string[] {
+function supportingClusters(requires: Nemesis['requires'], clusters: Clusters): readonly string[] {
   return [...clusters]
     .filter(([, { capabilities }]) => capabilities.has(requires))
     .map(([name]) => name);
@@ -82,7 +82,7 @@ function capable(requires: Nemesis['requires'], clusters: Clusters): readonly st
 export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): string {
   const names = [...clusters.keys()];
   const rows = all.map(({ kind, requires, about }) => {
-    const able = capable(requires, clusters);
+    const able = supportingClusters(requires, clusters);
     return [kind, ...names.map((name) => (able.includes(name) ? 'yes' : '-')), about];
   });
   const table = formatTable([
@@ -104,7 +104,7 @@ export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): s
   return kinds
     .flatMap(({ kind, about, requires, shapes }) => [
       `${kind}: ${about}`,
-      `clusters: ${capable(requires, clusters).join(', ')}`,
+      `clusters: ${supportingClusters(requires, clusters).join(', ')}`,
       '',
       ...(shapes.length === 0
         ? [`gong run --nemesis ${kind}:ARG takes a custom argument.`]

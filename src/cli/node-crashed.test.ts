@@ -13,7 +13,7 @@ const cleanup = new AsyncDisposableStack();
 afterAll(() => cleanup.disposeAsync());
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
-const DOOR = path.join(ROOT, 'src/cli/gong.mjs');
+const ENTRY_POINT = path.join(ROOT, 'src/cli/gong.mjs');
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
 const EXAMPLE = readFileSync(path.join(ROOT, 'src/targets/testdata/my-target.ts'), 'utf8');
 
@@ -21,16 +21,16 @@ const EXAMPLE = readFileSync(path.join(ROOT, 'src/targets/testdata/my-target.ts'
  * Creates a project whose target file launches a store, and returns a function that runs `gong`
  * there.
  */
-function place(planted: PlantedFaults) {
+function createProject(planted: PlantedFaults) {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-crashed-'));
   cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
   const command = `[${JSON.stringify(STORE)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`;
   const launch = `launch: ({ clientPort }) => ({ command: process.execPath, args: ${command} }),`;
   const source = EXAMPLE.replace('  functions:', `  ${launch}\n  functions:`);
   writeFileSync(path.join(directory, 'my-target.ts'), source);
-  const gong = (words: string) =>
+  const gong = (commandLine: string) =>
     new Promise<{ readonly status: unknown; readonly stdout: string }>((resolve) => {
-      const args = [DOOR, ...words.split(' ')];
+      const args = [ENTRY_POINT, ...commandLine.split(' ')];
       execFile(process.execPath, args, { cwd: directory }, (error, stdout) => {
         resolve({ status: error?.code ?? 0, stdout });
       });
@@ -43,12 +43,12 @@ const RUN = 'run --target ./my-target.ts --nodes 1 --duration 3s';
 test.concurrent(
   'a node crash gives exit code 6 and appears in every report of the run',
   async () => {
-    const { gong, read } = place({ dieAfter: 50, serviceMs: 5 });
+    const { gong, read } = createProject({ dieAfter: 50, serviceMs: 5 });
     const run = await gong(RUN);
     expect(run.status).toBe(6);
     expect(run.stdout).toMatch(/^LINEARIZABLE$/m);
-    const told = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
-    expect(run.stdout).toMatch(told);
+    const crashPattern = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
+    expect(run.stdout).toMatch(crashPattern);
     const crash = { node: 'n1', code: 1, signal: null, finding: 'node-crashed' };
     expect(JSON.parse(read('results/latest/verdict.json'))).toMatchObject({
       valid: true,
@@ -58,7 +58,7 @@ test.concurrent(
     expect(read('results/latest/summary.md')).toMatch(/^# .*exit 6, node crashed/);
     expect((await gong('ls')).stdout).toContain('6 node crashed');
     const report = await gong('report results/latest');
-    expect([report.status, report.stdout]).toEqual([0, expect.stringMatching(told)]);
+    expect([report.status, report.stdout]).toEqual([0, expect.stringMatching(crashPattern)]);
     const json = JSON.parse((await gong('report results/latest --json')).stdout);
     expect(json).toMatchObject({ exit: 6, meaning: 'node crashed', unexpectedExits: [crash] });
   },
@@ -67,7 +67,7 @@ test.concurrent(
 test.concurrent(
   'a violation takes precedence over a node crash, and both are reported',
   async () => {
-    const { gong } = place({ dieAfter: 200, loseEvery: 2 });
+    const { gong } = createProject({ dieAfter: 200, loseEvery: 2 });
     const run = await gong(`${RUN} --json`);
     expect(run.status).toBe(1);
     expect(JSON.parse(run.stdout)).toMatchObject({

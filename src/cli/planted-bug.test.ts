@@ -7,12 +7,12 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 180_000 });
 
-const DOOR = path.resolve(import.meta.dirname, 'gong.mjs');
+const ENTRY_POINT = path.resolve(import.meta.dirname, 'gong.mjs');
 const NAME = 'forwarded-twice';
 const MARK = /planted[ _-]bug|plantedBug/i;
 
 function gong(...args: readonly string[]) {
-  return spawnSync(process.execPath, [DOOR, ...args], { encoding: 'utf8' });
+  return spawnSync(process.execPath, [ENTRY_POINT, ...args], { encoding: 'utf8' });
 }
 
 /** Returns the contents of all files in a directory, by relative path. */

@@ -5,10 +5,10 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { ENGINES, MODELS } from '../../checker/index.ts';
 import { runCaptured } from '../dev/testing/captured.ts';
 
-const DOOR = path.join(import.meta.dirname, 'gong.mjs');
+const GONG_BIN = path.join(import.meta.dirname, 'gong.mjs');
 
 function gong(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [GONG_BIN, ...args], {
     encoding: 'utf8',
     timeout: 30_000,
   });
@@ -63,9 +63,9 @@ test('gong --help and gong check do not load zod', () => {
 
 test('gong check --help lists every model and every engine', () => {
   const { stdout } = gong('check', '--help');
-  const words = stdout.split(/[\s,:]+/);
-  for (const name of [...MODELS.keys(), ...ENGINES.keys(), 'auto']) expect(words).toContain(name);
-  const refused = gong('check', '--engine', 'psychic', DOOR).stderr;
+  const tokens = stdout.split(/[\s,:]+/);
+  for (const name of [...MODELS.keys(), ...ENGINES.keys(), 'auto']) expect(tokens).toContain(name);
+  const refused = gong('check', '--engine', 'psychic', GONG_BIN).stderr;
   for (const name of ENGINES.keys()) expect(refused).toContain(name);
 });
 
@@ -85,9 +85,9 @@ test.each([
   [['run', '--nodes', '2', '--nemesis', 'partition:leader-minority'], 'GONG-E024'],
   [['check'], 'GONG-E061'],
   [['check', '/nowhere/history.jsonl'], 'GONG-E101'],
-  [['check', '--model', 'psychic', DOOR], 'GONG-E105'],
+  [['check', '--model', 'psychic', GONG_BIN], 'GONG-E105'],
   [['check', import.meta.dirname], 'GONG-E273'],
-  [['check', '--engine', 'psychic', DOOR], 'GONG-E116'],
+  [['check', '--engine', 'psychic', GONG_BIN], 'GONG-E116'],
 ])('gong %j fails with %s, a reason, a fix and exit code 64', async (args, code) => {
   const {
     exit: status,

@@ -3,10 +3,10 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { addCompare } from './compare/commands.ts';
 import { addBench } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
-import { withDefectWords } from '../experiments/run/defect-words.ts';
+import { addDefectArgs } from '../experiments/run/defect-args.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { exitCodeOf, stackOf, usageError } from '../lib/failure-message.ts';
+import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
 import { addHistoryCommands, type HistoryNames, historyNames } from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
 import { addInit } from './init/commands.ts';
@@ -16,7 +16,7 @@ import { printFailure } from '../report/text/print-failure.ts';
 import type { ReportFlags } from './report.ts';
 import type { NemesesFlags } from './nemeses.ts';
 import type { PerformRun, RunHooks } from '../experiments/run/run.ts';
-import { USUAL_FLAGS } from '../experiments/run/defaults.ts';
+import { DEFAULT_RUN_FLAGS } from '../experiments/run/defaults.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
 import type { SimFlags } from './sim/flags.ts';
@@ -39,14 +39,14 @@ export async function runProgram(
   let code: ExitCode = EXIT.pass;
   const names = await historyNames(argv);
   try {
-    const args = await withDefectWords(argv);
+    const args = await addDefectArgs(argv);
     const program = makeProgram({ argv: args, hooks, names, setExit: (exit) => (code = exit) });
     await program.parseAsync([...args], { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return onParserExit(error);
     printFailure(error);
-    if (argv.includes('--verbose')) process.stderr.write(stackOf(error));
+    if (argv.includes('--verbose')) process.stderr.write(formatStack(error));
     return exitCodeOf(error);
   }
 }
@@ -75,14 +75,14 @@ interface ProgramHooks extends RunHooks {
 
 type SetExit = (code: ExitCode) => void;
 
-interface ProgramParts {
+interface ProgramOptions {
   readonly argv: readonly string[];
   readonly hooks: ProgramHooks;
   readonly names: HistoryNames | undefined;
   readonly setExit: SetExit;
 }
 
-function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
+function makeProgram({ argv, hooks, names, setExit }: ProgramOptions): Command {
   const program = new Command('gong')
     .description(
       'Tests the consistency of replicated data stores under faults, and measures their performance.',
@@ -121,13 +121,17 @@ function addRun(program: Command): Command {
     .option(
       '--target <name>',
       'system under test: a name from gong target ls, or a target file such as ./my-target.ts',
-      USUAL_FLAGS.target,
+      DEFAULT_RUN_FLAGS.target,
     )
     .option(
       '--defect <name>',
       'plant a known bug and add the flags that expose it; flags that you pass take precedence',
     )
-    .option('--cluster <kind>', 'where to start the nodes: local or docker', USUAL_FLAGS.cluster)
+    .option(
+      '--cluster <kind>',
+      'where to start the nodes: local or docker',
+      DEFAULT_RUN_FLAGS.cluster,
+    )
     .option(
       '--endpoints <urls>',
       'test a running cluster instead of starting one: comma-separated node URLs',
@@ -140,11 +144,11 @@ function addRun(program: Command): Command {
       '--workload <name>',
       'workload to run, from gong workloads (default: register, or another workload that the target supports)',
     )
-    .option('--duration <time>', 'how long the workload runs', USUAL_FLAGS.duration)
+    .option('--duration <time>', 'how long the workload runs', DEFAULT_RUN_FLAGS.duration)
     .option(
       '--concurrency <n>',
       'number of clients; with --rate, the maximum number of operations in flight',
-      USUAL_FLAGS.concurrency,
+      DEFAULT_RUN_FLAGS.concurrency,
     )
     .option(
       '--rate <n/s>',
@@ -154,28 +158,28 @@ function addRun(program: Command): Command {
     .option(
       '--operation-timeout <time>',
       'how long a client waits for a response',
-      USUAL_FLAGS.operationTimeout,
+      DEFAULT_RUN_FLAGS.operationTimeout,
     )
     .option(
       '--key-ops <n>',
       'number of operations on a key before a new key replaces it',
-      USUAL_FLAGS.keyOps,
+      DEFAULT_RUN_FLAGS.keyOps,
     )
     .option('--values <n>', 'write values from 0 to n-1 instead of unique values')
     .option(
       '--nemesis <kinds>',
       'comma-separated faults from gong nemeses, such as partition,kill or partition:leader-minority',
-      USUAL_FLAGS.nemesis,
+      DEFAULT_RUN_FLAGS.nemesis,
     )
     .option(
       '--nemesis-interval <time>',
       'time from one fault to the next',
-      USUAL_FLAGS.nemesisInterval,
+      DEFAULT_RUN_FLAGS.nemesisInterval,
     )
     .option(
       '--hook-timeout <time>',
       'timeout for each call of a fault script (--nemesis exec:FILE)',
-      USUAL_FLAGS.hookTimeout,
+      DEFAULT_RUN_FLAGS.hookTimeout,
     )
     .option('--schedule <file>', 'replay the faults of a run directory or a schedule file')
     .option(
@@ -207,7 +211,7 @@ function addRun(program: Command): Command {
     .option(
       '--read-from <whom>',
       'nodes that clients send reads to: any, leader or follower',
-      USUAL_FLAGS.readFrom,
+      DEFAULT_RUN_FLAGS.readFrom,
     )
     .addOption(
       repeatableOption(
@@ -217,18 +221,22 @@ function addRun(program: Command): Command {
     )
     .option('--base-port <port>', 'assign node ports from this one up, instead of free ports')
     .option('--seed <seed>', 'seed for the fault plan and the generated operations')
-    .option('--budget <time,size>', 'time and memory limits of the checker', USUAL_FLAGS.budget)
+    .option(
+      '--budget <time,size>',
+      'time and memory limits of the checker',
+      DEFAULT_RUN_FLAGS.budget,
+    )
     .option('--expect <file>', 'JSON file of known violations that do not fail the run')
     .option('--stop-on-violation', 'stop the run at the first violation (default with --defect)')
     .option('--no-stop-on-violation', 'continue after a violation, even with --defect')
     .option('--max-disk <size>', 'stop the run before it writes more than this, such as 2GiB')
     .option('--no-html', 'do not write report.html')
     .option('--dry-run', 'print the plan and exit without starting anything')
-    .option('--results-dir <dir>', 'directory to write results to', USUAL_FLAGS.resultsDir)
+    .option('--results-dir <dir>', 'directory to write results to', DEFAULT_RUN_FLAGS.resultsDir)
     .option(
       '--suite <name>',
       'subdirectory of the results directory to store the run in',
-      USUAL_FLAGS.suite,
+      DEFAULT_RUN_FLAGS.suite,
     )
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP);

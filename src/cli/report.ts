@@ -3,14 +3,14 @@ import {
   meaningOfExit,
   readRunRecord,
   reportJson,
-  withAnomalies,
+  addAnomalies,
 } from '../report/index.ts';
 import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
-import { coloured } from '../report/text/coloured.ts';
+import { formatForTerminal } from '../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { describeDoubts, describeResult } from '../report/text/result.ts';
-import { usualSettings } from '../experiments/run/recorded-settings.ts';
+import { describeCaveats, describeResult } from '../report/text/result.ts';
+import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
 import { describeThresholds } from '../experiments/run/threshold-text.ts';
 import { regenerateReports } from '../report/write.ts';
 
@@ -27,7 +27,7 @@ export interface ReportFlags {
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
-  const record = await withAnomalies(await readRunRecord(directory));
+  const record = await addAnomalies(await readRunRecord(directory));
   const { outcome, verdict } = record;
   const {
     files: written,
@@ -35,24 +35,24 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
     keepsReports,
   } = await regenerateReports(record, {
     html: flags.html !== false,
-    usualSettings: await usualSettings(record.manifest),
+    defaultSettings: await readDefaultSettings(record.manifest),
   });
   if (flags.json === true) {
     process.stdout.write(`${JSON.stringify(reportJson(record, written))}\n`);
   } else {
-    const asked = record.manifest?.config['thresholds'];
+    const configured = record.manifest?.config['thresholds'];
     const { interrupted = false, endedEarly = null } = outcome ?? {};
     const ended = { statistics: record.statistics, interrupted, endedEarly };
-    const thresholds = describeThresholds(Array.isArray(asked) ? asked : [], ended);
+    const thresholds = describeThresholds(Array.isArray(configured) ? configured : [], ended);
     const { plantedBug } = record.manifest ?? {};
     const text = [
       plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
       describeResult(record),
       thresholds,
       verdict === undefined ? '' : explain(verdict) + describeAnomalies(outcome?.anomalies),
-      describeDoubts(record),
+      describeCaveats(record),
     ].join('');
-    process.stdout.write(coloured(text, process.stdout));
+    process.stdout.write(formatForTerminal(text, process.stdout));
   }
   for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);
   const exit =

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { serveRuns } from '../report/serve/server.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
-import { integerFlag } from '../experiments/run/flag-values.ts';
+import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 
 export interface ServeFlags {
@@ -14,7 +14,7 @@ export interface ServeFlags {
 
 /** `gong serve`: serves the runs of a results directory over HTTP until a signal arrives. */
 export async function serveVerb({ resultsDir, port }: ServeFlags): Promise<ExitCode> {
-  const actualPort = integerFlag('--port', port, { min: 0, max: 65_535 });
+  const actualPort = parseIntegerFlag('--port', port, { min: 0, max: 65_535 });
   if (!existsSync(resultsDir)) {
     throw usageError({
       code: 'GONG-E181',

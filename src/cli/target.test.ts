@@ -4,12 +4,12 @@ import { expect, test } from 'vitest';
 import { TARGETS } from '../targets/index.ts';
 import type { TargetsJson } from './target.ts';
 
-const DOOR = path.join(import.meta.dirname, 'gong.mjs');
+const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
 
 /** Runs `gong target` with an empty PATH and an empty cache. */
 function gong(...args: readonly string[]) {
   const env = { ...process.env, PATH: '', XDG_CACHE_HOME: '/nowhere' };
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, 'target', ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, 'target', ...args], {
     encoding: 'utf8',
     timeout: 60_000,
     env,

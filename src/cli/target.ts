@@ -1,4 +1,4 @@
-import { type Program, programOf, PROGRAMS, versionsOf } from '../targets/install/catalog.ts';
+import { type Program, findInCatalog, PROGRAMS, listVersions } from '../targets/install/catalog.ts';
 import { fetchProgram } from '../targets/install/fetch.ts';
 import { findProgram } from '../targets/install/find.ts';
 import { formatTable } from '../report/text/table.ts';
@@ -22,7 +22,7 @@ export interface TargetsJson {
 
 export function targetListVerb(flags: { readonly json?: boolean }): ExitCode {
   const json = targetsAsJson();
-  process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : targetsText(json));
+  process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : formatTargets(json));
   return EXIT.pass;
 }
 
@@ -37,19 +37,19 @@ export async function targetFetchVerb(
 ): Promise<ExitCode> {
   const programs = names.map((name) => {
     const [target = '', version] = name.split('@');
-    const program = programOf(target, version);
+    const program = findInCatalog(target, version);
     if (program !== undefined) return program;
     throw usageError({
       code: 'GONG-E401',
       what: `no package is available for ${name}`,
       why: PROGRAMS.has(target)
-        ? `available versions of ${target}: ${versionsOf(target).join(', ')}`
+        ? `available versions of ${target}: ${listVersions(target).join(', ')}`
         : `packages are available for ${[...PROGRAMS.keys()].join(', ')}`,
       fix: 'run gong target to list all systems and the executables that they need',
     });
   });
   if (flags.dryRun === true) {
-    for (const program of programs) process.stdout.write(`${planOf(program)}\n`);
+    for (const program of programs) process.stdout.write(`${describeFetchPlan(program)}\n`);
     return EXIT.pass;
   }
   using signals = onSignals('stopping the downloads');
@@ -65,7 +65,7 @@ export async function targetFetchVerb(
   return signals.exit ?? EXIT.pass;
 }
 
-function planOf(program: Program): string {
+function describeFetchPlan(program: Program): string {
   const { target, packages, suite } = program;
   const found = findProgram(program);
   if (found !== undefined) return `${target}: already installed at ${found.file}`;
@@ -74,7 +74,7 @@ function planOf(program: Program): string {
 
 function targetsAsJson(): TargetsJson {
   const targets = [...TARGETS].map(([name, make]) => {
-    const program = programOf(name);
+    const program = findInCatalog(name);
     const found = program === undefined ? undefined : findProgram(program);
     const { readModes, versions } = make();
     return {
@@ -88,18 +88,20 @@ function targetsAsJson(): TargetsJson {
   return { schema: 1, targets };
 }
 
-function withoutProgram(name: string): string {
+function describeMissingProgram(name: string): string {
   const isStarted = TARGETS.get(name)?.().launch !== undefined;
   return isStarted ? 'built in' : 'external: --endpoints URL,…';
 }
 
-function targetsText({ targets }: TargetsJson): string {
+function formatTargets({ targets }: TargetsJson): string {
   const rows = targets.map(({ name, readModes, versions, program, canBeFetched }) => [
     name,
     readModes.join(', '),
     [versions].flat().join(', '),
     program ??
-      (canBeFetched ? `not installed: npx gong target fetch ${name}` : withoutProgram(name)),
+      (canBeFetched
+        ? `not installed: npx gong target fetch ${name}`
+        : describeMissingProgram(name)),
   ]);
   return `${formatTable([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }

@@ -7,16 +7,16 @@ import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { targetsFor } from '../targets/index.ts';
 import {
-  describeInFull,
+  describeWorkloadDetails,
   describeWorkloads,
   workloadsAsJson,
   type WorkloadsJson,
 } from './workloads.ts';
 
-const DOOR = path.join(import.meta.dirname, 'gong.mjs');
+const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
 
 function gong(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, ...args], {
     encoding: 'utf8',
     timeout: 30_000,
   });
@@ -41,10 +41,10 @@ test('gong workloads lists each workload with its targets and description', () =
 test('gong workloads NAME shows what the workload detects, its functions and the bounds of its settings', () => {
   const { status, stdout } = gong('workloads', 'sessions');
   expect(status).toBe(0);
-  expect(stdout).toBe(describeInFull(all.filter(({ name }) => name === 'sessions')));
+  expect(stdout).toBe(describeWorkloadDetails(all.filter(({ name }) => name === 'sessions')));
   for (const workload of all) {
     const { finds, functions, settings = [] } = workload;
-    const text = describeInFull([workload]);
+    const text = describeWorkloadDetails([workload]);
     expect(text).toContain(finds);
     expect(text).toContain(functions.join(', '));
     const rows = text.split('\n').map((line) => line.split(/ {2,}/));

@@ -2,7 +2,7 @@ import { workloads } from '../../workloads/index.ts';
 import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { oneOf } from '../experiments/run/flag-values.ts';
+import { requireOneOf } from '../experiments/run/flag-values.ts';
 import { targetsFor } from '../targets/index.ts';
 
 export interface WorkloadsFlags {
@@ -16,9 +16,9 @@ export interface WorkloadsFlags {
  * @throws UserError (`usage`, GONG-E063) for an unknown workload
  */
 export function workloadsVerb(name: string | undefined, flags: WorkloadsFlags): ExitCode {
-  if (name !== undefined) oneOf('gong workloads', name, workloads.keys());
+  if (name !== undefined) requireOneOf('gong workloads', name, workloads.keys());
   const all = [...workloads.values()].filter((one) => name === undefined || one.name === name);
-  const describe = name === undefined ? describeWorkloads : describeInFull;
+  const describe = name === undefined ? describeWorkloads : describeWorkloadDetails;
   const text = flags.json === true ? `${JSON.stringify(workloadsAsJson(all))}\n` : describe(all);
   process.stdout.write(text);
   return EXIT.pass;
@@ -66,7 +66,7 @@ export function describeWorkloads(all: readonly Workload[]): string {
   ].join('\n');
 }
 
-export function describeInFull(some: readonly Workload[]): string {
+export function describeWorkloadDetails(some: readonly Workload[]): string {
   return some
     .flatMap((workload) => {
       const { name, about, finds, model, functions, inSessions, settings = [] } = workload;

@@ -2,7 +2,7 @@ import type { Clock } from '../contracts/clock.ts';
 import type {
   Cluster,
   DamageControl,
-  DamageLook,
+  DamageObservation,
   DiskFault,
   FileControl,
   NodeFiles,
@@ -11,10 +11,10 @@ import type {
 } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Damage, DamageKind, Target } from '../contracts/target.ts';
-import { allEnded } from '../lib/all-ended.ts';
+import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { extended } from './extended.ts';
+import { extendCluster } from './extend-cluster.ts';
 
 /** Time limit for a restarted node to load its data and either respond or exit. */
 const RESPONSE_NS_MAX = 15 * SECOND;
@@ -26,7 +26,7 @@ const KINDS: readonly DamageKind[] = [FALLBACK, 'missing-file', 'snapshot'];
 /** Any bit would do; this one is in the middle of the byte. */
 const FLIPPED_BIT = 0x10;
 
-export interface DamageParts {
+export interface DamageOptions {
   readonly target: Pick<Target, 'probe' | 'damage'>;
   readonly clock: Clock;
   /** Aborts the operation in progress. */
@@ -34,13 +34,13 @@ export interface DamageParts {
 }
 
 /** Adds the data corruption fault, if the target supports it and node files are accessible. */
-export function withDamage(cluster: Cluster, options: DamageParts): Cluster {
+export function withDamage(cluster: Cluster, options: DamageOptions): Cluster {
   const { files, processes } = cluster;
   if (options.target.damage === undefined || files === undefined || processes === undefined) {
     return cluster;
   }
   const damager = new Damager({ cluster, files, processes, ...options });
-  return extended(cluster, {
+  return extendCluster(cluster, {
     damage: damager,
     onUnexpectedExit: (listener) => damager.onUnexpectedExit(listener),
   });
@@ -56,7 +56,7 @@ interface Outcome {
   readonly damage: Damage;
 }
 
-type DamagerOptions = DamageParts & {
+type DamagerOptions = DamageOptions & {
   readonly cluster: Cluster;
   readonly files: FileControl;
   readonly processes: ProcessControl;
@@ -89,7 +89,7 @@ class Damager implements DamageControl {
     );
     await using healing = new AsyncDisposableStack();
     healing.defer(() => this.#heal(nodes));
-    const observations = await allEnded(nodes.map((node) => this.#damage(node, wanted)));
+    const observations = await awaitAllSettled(nodes.map((node) => this.#damage(node, wanted)));
     const moved = healing.move();
     return { looks: observations, [Symbol.asyncDispose]: () => moved.disposeAsync() };
   }
@@ -98,7 +98,7 @@ class Damager implements DamageControl {
     await this.#heal([...this.#damaged.keys()]);
   }
 
-  async #damage(node: NodeId, wanted: DamageKind): Promise<DamageLook> {
+  async #damage(node: NodeId, wanted: DamageKind): Promise<DamageObservation> {
     const { processes } = this.#options;
     await processes.kill(node);
     // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
@@ -134,7 +134,7 @@ class Damager implements DamageControl {
     return undefined;
   }
 
-  async #awaitReaction(node: NodeId): Promise<DamageLook['answer']> {
+  async #awaitReaction(node: NodeId): Promise<DamageObservation['answer']> {
     const { clock, cluster, processes, target, signal } = this.#options;
     const deadlineNs = clock.now() + RESPONSE_NS_MAX;
     while (clock.now() < deadlineNs && !signal.aborted) {
@@ -149,7 +149,7 @@ class Damager implements DamageControl {
   /** Restores the data of stopped nodes. A running node has repaired or overwritten the damage. */
   async #heal(nodes: readonly NodeId[]): Promise<void> {
     const { processes } = this.#options;
-    await allEnded(
+    await awaitAllSettled(
       nodes.map(async (node) => {
         const damaged = this.#damaged.get(node);
         if (processes.pid(node) === undefined) {
@@ -172,8 +172,8 @@ class Damager implements DamageControl {
 async function applyDamage(stored: NodeFiles, damage: Damage): Promise<DamagedNode['undo']> {
   const { path } = damage;
   if (!('at' in damage)) {
-    await stored.takeAway(path);
-    return (later) => later.putBack(path);
+    await stored.moveAside(path);
+    return (later) => later.restore(path);
   }
   const { at } = damage;
   const before = await stored.read(path, at, 1);

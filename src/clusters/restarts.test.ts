@@ -14,7 +14,7 @@ function restartAll(prepare?: (store: FakeStore) => void) {
   const store = new FakeStore(clock, 3);
   prepare?.(store);
   const restarts = defined(store.cluster().restarts, 'the nodes support graceful shutdown');
-  const fault = restarts.inTurn(ORDER, 'stop');
+  const fault = restarts.restartInOrder(ORDER, 'stop');
   const done = (): Promise<void> =>
     clock.drive(defined(fault.done, 'a rolling restart finishes on its own'));
   return { clock, store, fault, done };
@@ -28,10 +28,10 @@ test('a rolling restart stops each node only after all nodes serve again', async
 });
 
 test('a rolling restart does not stop the first node until all nodes serve', async () => {
-  const { clock, store, fault, done } = restartAll(({ mute }) => mute.add(n3));
+  const { clock, store, fault, done } = restartAll(({ unresponsive }) => unresponsive.add(n3));
   await clock.drive(clock.sleep(3 * SECOND));
   expect(fault.seen).toEqual([]);
-  store.mute.delete(n3);
+  store.unresponsive.delete(n3);
   await done();
   expect(fault.seen.map(({ node }) => node)).toEqual(ORDER);
 });
@@ -45,7 +45,7 @@ test('a rolling restart ends when a restarted node does not serve again', async 
 });
 
 test('healing a rolling restart cancels the wait before the first restart', async () => {
-  const { clock, fault } = restartAll(({ mute }) => mute.add(n3));
+  const { clock, fault } = restartAll(({ unresponsive }) => unresponsive.add(n3));
   await clock.drive(Promise.resolve(fault[Symbol.asyncDispose]()));
   expect(clock.now()).toBeLessThan(SECOND);
   expect(fault.seen).toEqual([]);

@@ -1,11 +1,16 @@
 import type { Clock } from '../contracts/clock.ts';
 import type { Cluster, ProcessControl } from '../contracts/cluster.ts';
-import type { RestartControl, RestartKind, RestartLook, SeenFault } from '../contracts/machine.ts';
+import type {
+  RestartControl,
+  RestartKind,
+  RestartObservation,
+  ObservedFault,
+} from '../contracts/machine.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Target } from '../contracts/target.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { extended } from './extended.ts';
+import { extendCluster } from './extend-cluster.ts';
 
 /** Time limit for a graceful shutdown. */
 const GRACE_NS = 5 * SECOND;
@@ -14,7 +19,7 @@ const SERVICE_NS_MAX = 60 * SECOND;
 const PROBE_NS_MAX = 500 * MILLISECOND;
 const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 
-export interface RestartParts {
+export interface RestartOptions {
   readonly target: Pick<Target, 'probe' | 'hasLeader' | 'roles'>;
   readonly clock: Clock;
   /** Aborts the operation in progress. */
@@ -22,7 +27,7 @@ export interface RestartParts {
 }
 
 /** Adds rolling restarts to a cluster whose nodes support graceful shutdown. */
-export function withRestarts(cluster: Cluster, options: RestartParts): Cluster {
+export function withRestarts(cluster: Cluster, options: RestartOptions): Cluster {
   const { processes } = cluster;
   if (processes?.stop === undefined) return cluster;
   const end = {
@@ -32,12 +37,12 @@ export function withRestarts(cluster: Cluster, options: RestartParts): Cluster {
       return false;
     },
   };
-  return extended(cluster, {
+  return extendCluster(cluster, {
     restarts: new Restarter({ ...options, cluster, processes, end }),
   });
 }
 
-type RestarterOptions = RestartParts & {
+type RestarterOptions = RestartOptions & {
   readonly cluster: Cluster;
   readonly processes: ProcessControl;
   /** Resolves once the node is down, to true if the node exited gracefully. */
@@ -51,8 +56,8 @@ class Restarter implements RestartControl {
     this.#options = options;
   }
 
-  inTurn(nodes: readonly NodeId[], how: RestartKind): SeenFault {
-    const seen: RestartLook[] = [];
+  restartInOrder(nodes: readonly NodeId[], how: RestartKind): ObservedFault {
+    const seen: RestartObservation[] = [];
     const ended = new AbortController();
     const all = this.#restartAll({ nodes, how, seen, signal: ended.signal });
     return {
@@ -75,7 +80,7 @@ class Restarter implements RestartControl {
   async #restartAll(round: {
     readonly nodes: readonly NodeId[];
     readonly how: RestartKind;
-    readonly seen: RestartLook[];
+    readonly seen: RestartObservation[];
     readonly signal: AbortSignal;
   }): Promise<void> {
     const { nodes, how, seen, signal } = round;
@@ -91,7 +96,11 @@ class Restarter implements RestartControl {
     }
   }
 
-  async #restartAs(node: NodeId, how: RestartKind, all: readonly NodeId[]): Promise<RestartLook> {
+  async #restartAs(
+    node: NodeId,
+    how: RestartKind,
+    all: readonly NodeId[],
+  ): Promise<RestartObservation> {
     if (how === 'stop' || how === 'kill') return (await this.#restart(node, how, all)).observation;
     const versions = defined(this.#options.cluster.versions, 'the run has two versions');
     const reportedBefore = await this.#reportedVersion(node);
@@ -111,7 +120,7 @@ class Restarter implements RestartControl {
     node: NodeId,
     how: 'stop' | 'kill',
     all: readonly NodeId[],
-  ): Promise<{ readonly observation: RestartLook; readonly downNs: number }> {
+  ): Promise<{ readonly observation: RestartObservation; readonly downNs: number }> {
     const { clock, processes, end } = this.#options;
     const pidBefore = processes.pid(node) ?? null;
     const endedNs = clock.now();

@@ -157,7 +157,7 @@ export interface AdminRequest {
 }
 
 /** A fault that consists of admin operations. Its disposal need not undo them. */
-export interface Steered extends AsyncDisposable {
+export interface AdminFault extends AsyncDisposable {
   readonly requests: readonly AdminRequest[];
 }
 
@@ -184,7 +184,7 @@ export interface LeadershipControl {
 }
 
 /** A way in which a disk fails writes. */
-export type DiskTrouble =
+export type DiskFailure =
   /** The disk is full: writes fail with ENOSPC. */
   | { readonly type: 'full' }
   /** The disk is read-only: writes fail with EROFS. */
@@ -193,7 +193,7 @@ export type DiskTrouble =
   | { readonly type: 'slow'; readonly writesPerSecond: number };
 
 /** An observation of a node's disk, made from outside the node. */
-export type DiskLook =
+export type DiskObservation =
   /** A probe of a few small, synced writes. */
   | {
       readonly type: 'write';
@@ -211,10 +211,10 @@ export type DiskLook =
       readonly hasSynced: boolean;
       readonly hasUnsynced: boolean;
     }
-  | DamageLook;
+  | DamageObservation;
 
 /** The result of starting a node on a damaged data file. */
-export interface DamageLook {
+export interface DamageObservation {
   readonly type: 'damage';
   readonly node: NodeId;
   /** The requested kind of damage. */
@@ -233,7 +233,7 @@ export interface DamageLook {
 /** An active disk fault. */
 export interface DiskFault extends AsyncDisposable {
   /** The observations so far. Disposal adds more. */
-  readonly looks: readonly DiskLook[];
+  readonly looks: readonly DiskObservation[];
 }
 
 /**
@@ -242,7 +242,7 @@ export interface DiskFault extends AsyncDisposable {
  */
 export interface DiskControl {
   /** Makes the disks fail until disposal. Resolves once the failure is observable. */
-  trouble(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<DiskFault>;
+  trouble(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault>;
   /**
    * Cuts the power of the nodes simultaneously, losing unsynced data. They stay down until
    * disposal.
@@ -266,8 +266,8 @@ export interface NodeFiles extends AsyncDisposable {
   /** Overwrites bytes in place. */
   write(path: string, at: number, bytes: Uint8Array): Promise<void>;
   /** Moves a file out of the data directory, so that it can be restored later. */
-  takeAway(path: string): Promise<void>;
-  putBack(path: string): Promise<void>;
+  moveAside(path: string): Promise<void>;
+  restore(path: string): Promise<void>;
 }
 
 /** Gives access to the data files of nodes. */
@@ -345,7 +345,7 @@ export type Capability =
   | 'leadership'
   | 'damage';
 
-export function isCapableOf(cluster: Cluster, capability: Capability): boolean {
+export function hasCapability(cluster: Cluster, capability: Capability): boolean {
   if (capability === 'loss') return cluster.links?.lose !== undefined;
   if (capability === 'bandwidth') return cluster.links?.throttle !== undefined;
   return cluster[capability] !== undefined;

@@ -1,7 +1,7 @@
 import type { Json } from '../../checker/index.ts';
 import type { RolesByNode } from '../lib/roles.ts';
-import type { AdminRequest, DiskLook, HookCall } from './cluster.ts';
-import type { NodeLook } from './machine.ts';
+import type { AdminRequest, DiskObservation, HookCall } from './cluster.ts';
+import type { NodeObservation } from './machine.ts';
 
 /** An observed election: a node that is not a victim leads a higher term. */
 export interface ElectionEvidence {
@@ -136,12 +136,12 @@ export type FaultRecord = FaultName &
         readonly requests?: readonly AdminRequest[];
         readonly members?: MembersEvidence;
         /** For a disk fault, the observations of each disk during the fault and after the heal. */
-        readonly disks?: readonly DiskLook[];
+        readonly disks?: readonly DiskObservation[];
         /**
          * For a clock, resource or restart fault, the observations of the victims, including after
          * the heal.
          */
-        readonly seen?: readonly NodeLook[];
+        readonly seen?: readonly NodeObservation[];
       }
     /**
      * No victims could be chosen in time, because no leader was known or there were too few voters.

@@ -1,22 +1,22 @@
 import type { NodeId } from './names.ts';
 
 /** When an observation was made, relative to the fault. */
-export type Moment = 'before' | 'in-force' | 'healed';
+export type ObservationMoment = 'before' | 'in-force' | 'healed';
 
 /** An observation of the wall clock that a node reports. */
-export interface ClockLook {
+export interface ClockObservation {
   readonly type: 'clock';
   readonly node: NodeId;
-  readonly moment: Moment;
+  readonly moment: ObservationMoment;
   /** The offset from this machine's clock, accurate to about a second; null without a response. */
   readonly aheadNs: number | null;
 }
 
 /** An observation of a node's CPU and memory shortage since its process started. */
-export interface ShortageLook {
+export interface ResourceObservation {
   readonly type: 'shortage';
   readonly node: NodeId;
-  readonly moment: Moment;
+  readonly moment: ObservationMoment;
   /** The time for which the process was runnable but throttled by its CPU quota. */
   readonly throttledNs: number;
   /** The memory remaining under the node's limit; null if there is no limit. */
@@ -26,7 +26,7 @@ export interface ShortageLook {
 }
 
 /** An observation of one node's restart during a rolling restart. */
-export interface RestartLook {
+export interface RestartObservation {
   readonly type: 'restart';
   readonly node: NodeId;
   readonly pidBefore: number | null;
@@ -37,11 +37,11 @@ export interface RestartLook {
   /** The time at which all nodes were serving again; null if that did not happen in time. */
   readonly servesNs: number | null;
   /** Set if the node was restarted with a different version. */
-  readonly version?: VersionLook;
+  readonly version?: VersionObservation;
 }
 
 /** A node's change of version. */
-export interface VersionLook {
+export interface VersionObservation {
   /** The versions before and after, as named by `--from` and `--to`. */
   readonly before: string;
   readonly after: string;
@@ -63,21 +63,21 @@ export interface VersionChange {
 /** Selects the version of the program that a node runs. */
 export interface VersionControl {
   /** Chooses the version for all later starts of the node. */
-  install(node: NodeId, age: 'older' | 'newer'): Pick<VersionLook, 'before' | 'after'>;
+  install(node: NodeId, age: 'older' | 'newer'): Pick<VersionObservation, 'before' | 'after'>;
 }
 
 /** `kill` sends SIGKILL and the others SIGTERM. The last two start the node with another version. */
 export type RestartKind = 'stop' | 'kill' | 'upgrade' | 'downgrade';
 
 /** An observation of a node's clock, resources or restart. */
-export type NodeLook = ClockLook | ShortageLook | RestartLook;
+export type NodeObservation = ClockObservation | ResourceObservation | RestartObservation;
 
 /** An active fault with the observations of its victims. */
-export interface SeenFault extends AsyncDisposable {
+export interface ObservedFault extends AsyncDisposable {
   /** The observations so far. Each `probe` and the disposal add more. */
-  readonly seen: readonly NodeLook[];
+  readonly seen: readonly NodeObservation[];
   /** Samples the victims now. Omit it if the evidence needs no polling. */
-  look?(): Promise<void>;
+  probe?(): Promise<void>;
   /** Resolves when the fault has done all its work; it is not healed earlier. Never rejects. */
   readonly done?: Promise<void>;
 }
@@ -88,20 +88,20 @@ export interface ClockControl {
    * Shifts the nodes' wall clocks by `aheadNs`, which may be negative, until disposal. Overlapping
    * jumps add up. Resolves when the shift is active.
    */
-  jump(nodes: readonly NodeId[], aheadNs: number): Promise<SeenFault>;
+  jump(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault>;
   healAll(): Promise<void>;
 }
 
 /** Limits the CPU and memory of nodes. */
 export interface ResourceControl {
   /** Limits each node to a fraction of one core (at least 0.01) until disposal. */
-  limitCpu(nodes: readonly NodeId[], cores: number): Promise<SeenFault>;
+  limitCpu(nodes: readonly NodeId[], cores: number): Promise<ObservedFault>;
   /**
    * Limits each node to its essential memory plus `spareBytes` until disposal; a probe tightens the
    * limit if the node needs less. An out-of-memory kill is expected, and disposal restarts the
    * node.
    */
-  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<SeenFault>;
+  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ObservedFault>;
   healAll(): Promise<void>;
 }
 
@@ -111,7 +111,7 @@ export interface RestartControl {
    * Starts restarting the nodes in order, each once all nodes serve again, and returns immediately.
    * Disposal stops the sequence after the current node.
    */
-  inTurn(nodes: readonly NodeId[], how: RestartKind): SeenFault;
+  restartInOrder(nodes: readonly NodeId[], how: RestartKind): ObservedFault;
   /** Starts every node that is down. */
   healAll(): Promise<void>;
 }

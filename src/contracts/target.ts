@@ -193,7 +193,7 @@ export interface TargetRequests {
    * Returns the HTTP request for an operation. It is sent repeatedly, and status 200 counts as
    * success. Undefined if a single request is not enough, for example because clients must log in.
    */
-  requestOf(
+  buildRequest(
     invocation: Invocation,
     options: Pick<ConnectOptions, 'readMode' | 'model'>,
   ): HttpRequest | undefined;
@@ -324,7 +324,7 @@ export interface Target {
    */
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
   /** Returns warnings, shown before the run, about valid but probably unintended settings. */
-  remarks?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
+  settingWarnings?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
   /** The maximum time from a node's start until it serves, for stores that start slowly. */
   readonly startNsMax?: number;
   /** Returns the longest time that a healthy cluster needs to detect a dead leader. */

@@ -25,7 +25,7 @@ export interface WorkloadSetting {
 }
 
 /** A client's request for its next operation. */
-export interface Asked {
+export interface DrawRequest {
   /** The process id of the operation. It increases after each unknown outcome. */
   readonly process: number;
   /** The stable index of the logical client, from 0 to `concurrency - 1`. */
@@ -51,14 +51,14 @@ export type Draw =
  * A deterministic source of operations: the same seed and calls give the same results. Only an
  * `invoke` result consumes anything, so a waiting client may poll freely.
  */
-export interface Source {
-  next(asked: Asked): Draw;
+export interface OperationSource {
+  next(request: DrawRequest): Draw;
   /** Called once for every completion, including those of operations from other sources. */
   completed?(process: number, invocation: Invocation, completion: Completion): void;
 }
 
 /** Generates the operations of one run. */
-export interface Generator extends Source {
+export interface Generator extends OperationSource {
   /** Returns the reads that are sent to every node after all faults have healed. */
   finalReads(): readonly Invocation[];
   /**
@@ -124,6 +124,6 @@ export interface Workload {
   /**
    * Returns the reads that reveal a key's state, used as final reads when operations are scripted.
    */
-  readonly lookAt: (key: string) => readonly Invocation[];
+  readonly finalReadsFor: (key: string) => readonly Invocation[];
   generator(options: WorkloadOptions, random: Random): Generator;
 }

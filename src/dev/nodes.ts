@@ -5,7 +5,7 @@ import type { NodeId } from '../contracts/names.ts';
 import type { LaunchableTarget, Target } from '../contracts/target.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
-import { until } from './acceptance/processes.ts';
+import { waitUntil } from './acceptance/processes.ts';
 
 export interface NodesOptions {
   readonly target: Target & LaunchableTarget;
@@ -62,7 +62,7 @@ export class Nodes implements AsyncDisposable {
   async leader(): Promise<NodeId> {
     const { cluster, target } = this;
     let leader: NodeId | undefined;
-    await until('a leader that all nodes know', 120_000, async () => {
+    await waitUntil('a leader that all nodes know', 120_000, async () => {
       const running = cluster.nodes.filter((node) => cluster.processes.pid(node) !== undefined);
       const probes = await Promise.all(
         running.map((one) => target.probe(cluster.url(one), SECOND)),

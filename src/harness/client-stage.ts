@@ -1,28 +1,28 @@
 import type { Cluster } from '../contracts/cluster.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import { withClients } from '../lib/roles.ts';
+import { selectServingNodes } from '../lib/roles.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
-import { type FaultStretch, PhaseTracker } from '../analysis/statistics/phase.ts';
+import { type FaultInterval, PhaseTracker } from '../analysis/statistics/phase.ts';
 import { countUnsent, type LoadReport } from '../analysis/statistics/load.ts';
 import {
   NEVER_SENT,
   type OperationCounts,
-  Tally,
+  OperationCounter,
 } from '../analysis/statistics/operation-counts.ts';
 import {
   RunStatistics,
   type RunStatisticsSnapshot,
 } from '../analysis/statistics/run-statistics.ts';
-import { StalenessWatch } from '../analysis/statistics/staleness.ts';
+import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { Contention } from './contention.ts';
-import type { EvidenceByName, FaultPromise } from './gates/faults.ts';
+import type { EvidenceByName, FaultExpectation } from './gates/faults.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { GateInput } from './gates/gates.ts';
 import { interpret } from './interpreter/interpreter.ts';
 import { closedLoop, openLoop, type Pace } from './interpreter/pace.ts';
 import type { ClientPorts, OperationRecorder } from './interpreter/ports.ts';
-import { type Placement, placement } from './interpreter/placement.ts';
+import { type Placement, createPlacement } from './interpreter/placement.ts';
 import { GroupCpu } from '../lib/processes/group-cpu.ts';
 import { LoadMeter } from './load-meter.ts';
 import { NemesisRunner } from './faults/runner.ts';
@@ -31,7 +31,7 @@ import { RECOVERY_NS } from './faults/plan.ts';
 import { ProgressMeter } from './progress.ts';
 import type { FinishedOperation, HistoryRecorder } from './recorder.ts';
 import type { RunLimits, RunOptions } from './run-options.ts';
-import { shapeOf } from './faults/selection.ts';
+import { findShape } from './faults/selection.ts';
 import { TransactionContention } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
@@ -40,7 +40,7 @@ const LINGER_NS = 1_000_000_000;
 /** The default if a target does not declare how long its nodes take to detect a dead leader. */
 const ELECTION_TIMEOUT_NS_MAX = 5_000_000_000;
 
-export interface ClientStageParts {
+export interface ClientStageOptions {
   readonly options: RunOptions;
   readonly limits: RunLimits;
   readonly cluster: Cluster;
@@ -57,7 +57,7 @@ export interface ClientStageParts {
 
 /** The stage of a run in which clients execute the workload while faults are injected. */
 export class ClientStage {
-  readonly #parts: ClientStageParts;
+  readonly #context: ClientStageOptions;
   readonly #beganNs: number;
   readonly #phases = new PhaseTracker(RECOVERY_NS);
   readonly #statistics: RunStatistics;
@@ -66,28 +66,28 @@ export class ClientStage {
   /** Undefined unless the run is checked for an isolation level. */
   readonly #transactions: TransactionContention | undefined;
   /** Measures read staleness. Undefined unless the workload writes version numbers. */
-  readonly #staleness: StalenessWatch | undefined;
+  readonly #staleness: StalenessTracker | undefined;
   readonly #nemesis: NemesisRunner;
   readonly #meter: ProgressMeter;
   readonly #pace: Pace;
   readonly #load: LoadMeter;
-  readonly #tally: Tally;
+  readonly #tally: OperationCounter;
   readonly #mutations: ReadonlySet<string>;
   /** The most recent error of each operation type. */
   readonly #lastErrors = new Map<string, string>();
   /** When the clients stopped; undefined while they are running. */
   #endedNs: number | undefined;
 
-  constructor(parts: ClientStageParts) {
-    this.#parts = parts;
-    const { clock, durationNs, workload, load, isolation } = parts.options;
+  constructor(context: ClientStageOptions) {
+    this.#context = context;
+    const { clock, durationNs, workload, load, isolation } = context.options;
     const { ratePerSecond } = load;
-    const { nodes, processes } = parts.cluster;
+    const { nodes, processes } = context.cluster;
     // Creating the CPU meter takes milliseconds, so it comes before the clients' start time.
     const nodesCpu = new GroupCpu(nodes.flatMap((node) => processes?.pid(node) ?? []));
     this.#beganNs = clock.now();
     const isPaired = (): boolean =>
-      parts.options.seeksOverlap === true &&
+      context.options.seeksOverlap === true &&
       !(this.#transactions?.hasOverlap ?? this.#contention.overlaps > 0);
     this.#pace =
       ratePerSecond === undefined ? closedLoop() : openLoop(clock, ratePerSecond, isPaired);
@@ -98,12 +98,12 @@ export class ClientStage {
       nodesCpuNs: () => nodesCpu.usedNs(),
     });
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
-    this.#tally = new Tally(parts.limits.operationNs);
+    this.#tally = new OperationCounter(context.limits.operationNs);
     this.#contention = new Contention(workload);
     this.#transactions = isolation === undefined ? undefined : new TransactionContention(workload);
-    this.#staleness = workload.countsUp === true ? new StalenessWatch() : undefined;
+    this.#staleness = workload.countsUp === true ? new StalenessTracker() : undefined;
     this.#mutations = new Set(workload.mutations);
-    this.#nemesis = this.#nemesisRunner();
+    this.#nemesis = this.#createNemesisRunner();
     this.#meter = new ProgressMeter({
       clock,
       beganNs: this.#beganNs,
@@ -111,13 +111,13 @@ export class ClientStage {
       counts: () => this.#statistics.counts,
       activeFault: () => this.#nemesis.active,
       phase: () => this.#phases.phaseOf(clock.now()),
-      observer: parts.observer,
+      observer: context.observer,
     });
   }
 
   /** Runs the clients and the faults to completion, and returns the first unused process id. */
   async run(): Promise<number> {
-    const { options, cluster, generator, ports, stop } = this.#parts;
+    const { options, cluster, generator, ports, stop } = this.#context;
     const { clock, load } = options;
     const issuing = new AbortController();
     const end = AbortSignal.any([issuing.signal, stop]);
@@ -126,30 +126,35 @@ export class ClientStage {
     let firstUnusedProcess = 0;
     const clients = interpret({
       ...ports,
-      recorder: this.#watched(ports.recorder),
+      recorder: this.#trackInFlight(ports.recorder),
       generator,
       pace: this.#pace,
       nodes: cluster.nodes,
       concurrency: load.concurrency,
-      place: this.#placement(),
+      chooseNode: this.#placement(),
       signal: end,
     }).then((process) => {
       this.#load.end(clock.now());
       firstUnusedProcess = process;
     });
-    const tasks = [faults, clients, this.#reportProgress(end), this.#endInTime(faults, issuing)];
-    await Promise.all(tasks.map((task: Promise<unknown>) => task.catch(this.#parts.fail)));
+    const tasks = [
+      faults,
+      clients,
+      this.#reportProgress(end),
+      this.#stopClientsWhenDone(faults, issuing),
+    ];
+    await Promise.all(tasks.map((task: Promise<unknown>) => task.catch(this.#context.fail)));
     this.#endedNs = clock.now();
     return firstUnusedProcess;
   }
 
   #placement(): Placement {
-    const { options, cluster, observer } = this.#parts;
+    const { options, cluster, observer } = this.#context;
     const { roles } = observer.view();
-    const nodes = withClients(cluster.nodes, roles);
-    return placement({
+    const nodes = selectServingNodes(cluster.nodes, roles);
+    return createPlacement({
       nodes,
-      members: () => withClients(observer.voters, roles),
+      members: () => selectServingNodes(observer.voters, roles),
       leader: () => {
         const leader = observer.leader();
         return nodes.find((node) => node === leader);
@@ -180,20 +185,28 @@ export class ClientStage {
     this.#victimOperations.record(operation);
     this.#contention.record(operation);
     this.#transactions?.record(operation);
-    this.#noteVersions(operation);
+    this.#recordVersions(operation);
     this.#meter.record(operation);
     this.#load.record(operation);
   }
 
-  #noteVersions({ invocation, node, invokedNs, completedNs, completion }: FinishedOperation): void {
+  #recordVersions({
+    invocation,
+    node,
+    invokedNs,
+    completedNs,
+    completion,
+  }: FinishedOperation): void {
     const watch = this.#staleness;
     if (watch === undefined || completion.type !== 'ok') return;
     const { key = '' } = invocation;
     const { servedBy = node } = completion;
-    for (const { type, value } of this.#parts.options.workload.effects?.(invocation, completion) ??
-      []) {
+    for (const { type, value } of this.#context.options.workload.effects?.(
+      invocation,
+      completion,
+    ) ?? []) {
       const version = Number(value);
-      if (type === 'wrote') watch.wrote(key, version, completedNs);
+      if (type === 'wrote') watch.recordWrite(key, version, completedNs);
       else watch.read({ key, version, node: servedBy, invokedNs });
     }
   }
@@ -202,7 +215,7 @@ export class ClientStage {
    * Wraps the recorder to track operations in flight. A client that waits for a victim shows that
    * the fault works even before the response arrives.
    */
-  #watched(recorder: OperationRecorder): OperationRecorder {
+  #trackInFlight(recorder: OperationRecorder): OperationRecorder {
     return {
       invoke: (operation) => {
         const started = recorder.invoke(operation);
@@ -218,7 +231,7 @@ export class ClientStage {
 
   /** Returns the input of the sanity gates. It is complete once the clients have stopped. */
   gateInput(): GateInput {
-    const { cluster, options } = this.#parts;
+    const { cluster, options } = this.#context;
     const { workload, load, target, settings, okMin } = options;
     const { overlaps, readsOfOthers } = this.#contention;
     const isUnique = load.values === undefined;
@@ -228,7 +241,7 @@ export class ClientStage {
       okCount: (f) => this.#statistics.count(f, 'ok'),
       lastError: (f) => this.#lastErrors.get(f),
       hasNodeLogs: cluster.processes !== undefined,
-      refusedCount: (f) => this.#contention.refused(f),
+      unappliedCount: (f) => this.#contention.countUnapplied(f),
       okMin,
       transactions: this.#transactions,
       contention:
@@ -243,34 +256,34 @@ export class ClientStage {
       },
       faults: this.faults(),
       evidence: this.#evidence(),
-      promises: this.#promises(),
+      promises: this.#faultExpectations(),
       electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings),
     };
   }
 
   /** Returns all kinds of evidence that the planned faults may be required to show. */
   #evidence(): EvidenceByName {
-    const { plan, nemeses } = this.#parts.options;
-    const owed = plan.flatMap(({ kind, shape }) => {
+    const { plan, nemeses } = this.#context.options;
+    const required = plan.flatMap(({ kind, shape }) => {
       const nemesis = nemeses.get(kind);
-      return (nemesis && shapeOf(nemesis, shape)?.evidence) ?? [];
+      return (nemesis && findShape(nemesis, shape)?.evidence) ?? [];
     });
-    return new Map(owed.map((one) => [one.name, one]));
+    return new Map(required.map((one) => [one.name, one]));
   }
 
-  #promises(): readonly FaultPromise[] {
-    const { plan, nemeses } = this.#parts.options;
-    return plan.map(({ kind, shape, word = `${kind}:${shape}`, resolved }) => {
+  #faultExpectations(): readonly FaultExpectation[] {
+    const { plan, nemeses } = this.#context.options;
+    return plan.map(({ kind, shape, word: spec = `${kind}:${shape}`, resolved }) => {
       const nemesis = nemeses.get(kind);
-      const hitsLeader = nemesis !== undefined && shapeOf(nemesis, shape)?.hitsLeader === true;
+      const hitsLeader = nemesis !== undefined && findShape(nemesis, shape)?.hitsLeader === true;
       const isScheduled = resolved !== undefined;
-      return { word, hitsLeader: hitsLeader && !isScheduled, isScheduled };
+      return { spec, hitsLeader: hitsLeader && !isScheduled, isScheduled };
     });
   }
 
   /** The intervals in which faults were active so far. */
-  get faultIntervals(): readonly FaultStretch[] {
-    return this.#phases.stretches;
+  get faultIntervals(): readonly FaultInterval[] {
+    return this.#phases.intervals;
   }
 
   faults(): readonly FaultRecord[] {
@@ -279,12 +292,12 @@ export class ClientStage {
 
   snapshot(): RunStatisticsSnapshot {
     const snapshot = { ...this.#statistics.snapshot(this.#endNs()), counts: this.#counts() };
-    const staleness = this.#staleness?.rows(this.#parts.options.readMode);
+    const staleness = this.#staleness?.rows(this.#context.options.readMode);
     return staleness === undefined ? snapshot : { ...snapshot, staleness };
   }
 
   #counts(): OperationCounts {
-    const all = new Tally(Infinity);
+    const all = new OperationCounter(Infinity);
     all.add(this.#tally.counts());
     const count = countUnsent(this.loadReport());
     if (count > 0) all.recordErrors({ outcome: 'unanswered', kind: NEVER_SENT, count, maxNs: 0 });
@@ -292,15 +305,15 @@ export class ClientStage {
   }
 
   #endNs(): number {
-    return this.#endedNs ?? this.#parts.options.clock.now();
+    return this.#endedNs ?? this.#context.options.clock.now();
   }
 
   loadReport(): LoadReport {
     return this.#load.report(this.#endNs());
   }
 
-  #nemesisRunner(): NemesisRunner {
-    const { options, limits, cluster, observer, recorder, log } = this.#parts;
+  #createNemesisRunner(): NemesisRunner {
+    const { options, limits, cluster, observer, recorder, log } = this.#context;
     const { clock, target, settings, nemeses, plan, durationNs } = options;
     return new NemesisRunner({
       clock,
@@ -323,12 +336,12 @@ export class ClientStage {
    * Stops the clients when the duration and the recovery from the last fault are over, or when the
    * task that runs alongside them finishes.
    */
-  async #endInTime(faults: Promise<number>, issuing: AbortController): Promise<void> {
-    const { options, stop, cluster } = this.#parts;
-    const { clock, durationNs, plan, beside } = options;
+  async #stopClientsWhenDone(faults: Promise<number>, issuing: AbortController): Promise<void> {
+    const { options, stop, cluster } = this.#context;
+    const { clock, durationNs, plan, concurrentTask } = options;
     const healedNs = await faults;
-    if (beside !== undefined) {
-      await beside(cluster, stop);
+    if (concurrentTask !== undefined) {
+      await concurrentTask(cluster, stop);
       return issuing.abort();
     }
     const recoveredNs = plan.length === 0 ? 0 : healedNs + RECOVERY_NS;
@@ -338,7 +351,7 @@ export class ClientStage {
   }
 
   async #reportProgress(end: AbortSignal): Promise<void> {
-    const { options } = this.#parts;
+    const { options } = this.#context;
     const { clock, onProgress, judge, progressIntervalNs = PROGRESS_INTERVAL_NS } = options;
     if (onProgress === undefined) return;
     for (;;) {

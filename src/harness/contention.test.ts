@@ -8,11 +8,11 @@ import { nodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { Contention } from './contention.ts';
 
-interface Told {
+interface OperationSpec {
   readonly process: number;
   readonly f: string;
-  readonly asked?: Json;
-  readonly answered?: Json;
+  readonly input?: Json;
+  readonly output?: Json;
   readonly applied?: boolean;
   readonly key?: string;
   readonly from: number;
@@ -20,17 +20,17 @@ interface Told {
   readonly type?: 'ok' | 'info';
 }
 
-function counted(...operations: readonly Told[]): Contention {
-  return countedBy(register, operations);
+function countRegisterContention(...operations: readonly OperationSpec[]): Contention {
+  return countContention(register, operations);
 }
 
-function countedBy(workload: Workload, operations: readonly Told[]): Contention {
+function countContention(workload: Workload, operations: readonly OperationSpec[]): Contention {
   const contention = new Contention(workload);
   for (const {
     process,
     f,
-    asked = null,
-    answered = asked,
+    input = null,
+    output = input,
     key = 'k',
     from,
     to,
@@ -39,12 +39,12 @@ function countedBy(workload: Workload, operations: readonly Told[]): Contention 
     const { type = 'ok', applied } = rest;
     const completion: Completion =
       type === 'ok'
-        ? { type, value: answered, ...(applied === undefined ? {} : { applied }) }
+        ? { type, value: output, ...(applied === undefined ? {} : { applied }) }
         : { type, error: 'timeout' };
     contention.record({
       process,
       node: nodeId('n1'),
-      invocation: { f, key, value: asked },
+      invocation: { f, key, value: input },
       intendedNs: from,
       invokedNs: from,
       completedNs: to,
@@ -57,45 +57,51 @@ function countedBy(workload: Workload, operations: readonly Told[]): Contention 
 test('two operations on a key overlap if one starts before the other ends', () => {
   const first = { process: 0, f: 'read', from: 0, to: 10 };
   const second = { process: 1, f: 'read', from: 9, to: 20 };
-  expect(counted(first, second).overlaps).toBe(1);
-  expect(counted(first, { ...second, from: 10 }).overlaps).toBe(0);
-  expect(counted(first, { ...second, key: 'other' }).overlaps).toBe(0);
+  expect(countRegisterContention(first, second).overlaps).toBe(1);
+  expect(countRegisterContention(first, { ...second, from: 10 }).overlaps).toBe(0);
+  expect(countRegisterContention(first, { ...second, key: 'other' }).overlaps).toBe(0);
 });
 
 test('a client that continues under a new process id after a timeout does not overlap with itself', () => {
-  const lost = { process: 0, f: 'write', asked: 1, from: 0, to: 10, type: 'info' } as const;
-  expect(counted(lost, { process: 10, f: 'read', from: 10, to: 20 }).overlaps).toBe(0);
+  const lost = { process: 0, f: 'write', input: 1, from: 0, to: 10, type: 'info' } as const;
+  expect(countRegisterContention(lost, { process: 10, f: 'read', from: 10, to: 20 }).overlaps).toBe(
+    0,
+  );
 });
 
 test('a read counts as contention if it returns a value that another process wrote', () => {
-  const write = { process: 0, f: 'write', asked: 7, from: 0, to: 1 };
-  const read = { process: 1, f: 'read', answered: 7, from: 2, to: 3 };
-  expect(counted(write, read).readsOfOthers).toBe(1);
-  expect(counted(write, { ...read, process: 0 }).readsOfOthers).toBe(0);
-  expect(counted(write, { ...read, answered: 6 }).readsOfOthers).toBe(0);
-  expect(counted(write, { ...read, key: 'other' }).readsOfOthers).toBe(0);
-  expect(counted({ ...write, type: 'info' }, read).readsOfOthers).toBe(0);
+  const write = { process: 0, f: 'write', input: 7, from: 0, to: 1 };
+  const read = { process: 1, f: 'read', output: 7, from: 2, to: 3 };
+  expect(countRegisterContention(write, read).readsOfOthers).toBe(1);
+  expect(countRegisterContention(write, { ...read, process: 0 }).readsOfOthers).toBe(0);
+  expect(countRegisterContention(write, { ...read, output: 6 }).readsOfOthers).toBe(0);
+  expect(countRegisterContention(write, { ...read, key: 'other' }).readsOfOthers).toBe(0);
+  expect(countRegisterContention({ ...write, type: 'info' }, read).readsOfOthers).toBe(0);
 });
 
 test('a CAS counts as a write only if it was applied', () => {
-  const cas = { process: 0, f: 'cas', asked: [1, 2], from: 0, to: 1 };
-  const read = { process: 1, f: 'read', answered: 2, from: 2, to: 3 };
-  const applied = counted(cas, read);
-  expect([applied.readsOfOthers, applied.refused('cas')]).toEqual([1, 0]);
-  const refused = counted({ ...cas, applied: false }, read);
-  expect([refused.readsOfOthers, refused.refused('cas')]).toEqual([0, 1]);
+  const cas = { process: 0, f: 'cas', input: [1, 2], from: 0, to: 1 };
+  const read = { process: 1, f: 'read', output: 2, from: 2, to: 3 };
+  const applied = countRegisterContention(cas, read);
+  expect([applied.readsOfOthers, applied.countUnapplied('cas')]).toEqual([1, 0]);
+  const refused = countRegisterContention({ ...cas, applied: false }, read);
+  expect([refused.readsOfOthers, refused.countUnapplied('cas')]).toEqual([0, 1]);
 });
 
 test("a queue or set read of another process's older write counts as contention", () => {
   const put = (f: string) =>
-    [1, 2, 3].map((asked) => ({ process: 0, f, asked, from: asked, to: asked + 1 }));
-  const take = { process: 1, f: 'dequeue', answered: 1, from: 9, to: 10 };
-  expect(countedBy(queue, [...put('enqueue'), take]).readsOfOthers).toBe(1);
-  expect(countedBy(queue, [...put('enqueue'), { ...take, process: 0 }]).readsOfOthers).toBe(0);
-  expect(countedBy(queue, [...put('enqueue'), { ...take, answered: null }]).readsOfOthers).toBe(0);
-  const read = { process: 1, f: 'read', answered: [2, 3], from: 9, to: 10 };
-  expect(countedBy(set, [...put('add'), read]).readsOfOthers).toBe(1);
-  expect(countedBy(set, [...put('add'), { ...read, answered: [] }]).readsOfOthers).toBe(0);
+    [1, 2, 3].map((input) => ({ process: 0, f, input, from: input, to: input + 1 }));
+  const take = { process: 1, f: 'dequeue', output: 1, from: 9, to: 10 };
+  expect(countContention(queue, [...put('enqueue'), take]).readsOfOthers).toBe(1);
+  expect(countContention(queue, [...put('enqueue'), { ...take, process: 0 }]).readsOfOthers).toBe(
+    0,
+  );
+  expect(countContention(queue, [...put('enqueue'), { ...take, output: null }]).readsOfOthers).toBe(
+    0,
+  );
+  const read = { process: 1, f: 'read', output: [2, 3], from: 9, to: 10 };
+  expect(countContention(set, [...put('add'), read]).readsOfOthers).toBe(1);
+  expect(countContention(set, [...put('add'), { ...read, output: [] }]).readsOfOthers).toBe(0);
 });
 
 test("reads of other processes' writes are not counted if the workload declares no effects", () => {

@@ -7,7 +7,7 @@ const KEYS_MAX = 1_000;
 /** The number of written values to track per key. A queue returns older values than the last. */
 const WRITTEN_MAX = 16;
 
-interface KeySeen {
+interface KeyActivity {
   /** When the last operation on this key completed. */
   completedNs: number;
   /** The last values written to this key and the processes that wrote them, newest last. */
@@ -23,8 +23,8 @@ interface KeySeen {
 export class Contention {
   readonly #effects: Workload['effects'];
   /** Ordered by last use, so that the oldest key can be dropped. */
-  readonly #keys = new Map<string, KeySeen>();
-  readonly #refused = new Map<string, number>();
+  readonly #keys = new Map<string, KeyActivity>();
+  readonly #unapplied = new Map<string, number>();
   #overlaps = 0;
   #readsOfOthers = 0;
 
@@ -46,31 +46,32 @@ export class Contention {
   }
 
   /** Returns how many `f` operations succeeded without effect, such as a CAS that did not match. */
-  refused(f: string): number {
-    return this.#refused.get(f) ?? 0;
+  countUnapplied(f: string): number {
+    return this.#unapplied.get(f) ?? 0;
   }
 
   record({ invocation, invokedNs, completedNs, completion, process }: FinishedOperation): void {
     const { f, key = '' } = invocation;
-    const seen = this.#keys.get(key) ?? { completedNs: -Infinity, written: [] };
+    const activity = this.#keys.get(key) ?? { completedNs: -Infinity, written: [] };
     // The comparison is strict, because a client that continues under a new process id starts
     // exactly when its old operation ended. A process runs one operation at a time, so any
     // operation that completed during this one belongs to another process.
-    if (invokedNs < seen.completedNs) this.#overlaps++;
-    seen.completedNs = completedNs;
+    if (invokedNs < activity.completedNs) this.#overlaps++;
+    activity.completedNs = completedNs;
     this.#keys.delete(key);
-    this.#keys.set(key, seen);
+    this.#keys.set(key, activity);
     if (this.#keys.size > KEYS_MAX) this.#keys.delete(this.#keys.keys().next().value ?? '');
     if (completion.type !== 'ok') return;
-    if (completion.applied === false) this.#refused.set(f, this.refused(f) + 1);
+    if (completion.applied === false) this.#unapplied.set(f, this.countUnapplied(f) + 1);
     const effects = this.#effects?.(invocation, completion) ?? [];
     // `===` suffices, because unique written values are numbers or strings.
-    const isOfOther = ({ type, value }: Effect): boolean =>
-      type === 'read' && seen.written.some((one) => one.value === value && one.process !== process);
-    if (effects.some(isOfOther)) this.#readsOfOthers++;
+    const readsOtherProcess = ({ type, value }: Effect): boolean =>
+      type === 'read' &&
+      activity.written.some((one) => one.value === value && one.process !== process);
+    if (effects.some(readsOtherProcess)) this.#readsOfOthers++;
     for (const { type, value } of effects) {
-      if (type === 'wrote' && seen.written.push({ value, process }) > WRITTEN_MAX) {
-        seen.written.shift();
+      if (type === 'wrote' && activity.written.push({ value, process }) > WRITTEN_MAX) {
+        activity.written.shift();
       }
     }
   }

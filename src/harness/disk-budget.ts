@@ -20,7 +20,7 @@ export interface DiskBudget {
  * @returns the bytes written, as soon as the current write rate would exhaust the budget before the
  *   clients could stop. Undefined if `signal` aborts first
  */
-export async function untilSpent(
+export async function waitForDiskLimit(
   { maxBytes, usedBytes }: DiskBudget,
   clock: Clock,
   signal: AbortSignal,

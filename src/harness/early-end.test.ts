@@ -48,7 +48,7 @@ function fakeJudge() {
   return { judge, finished, find };
 }
 
-function scene(change: Partial<RunOptions> = {}, words = 'partition,kill') {
+function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill') {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   const durationNs = 30 * SECOND;
@@ -62,7 +62,7 @@ function scene(change: Partial<RunOptions> = {}, words = 'partition,kill') {
     load: { concurrency: 10, keyOps: 50, values: undefined, ratePerSecond: undefined },
     nemeses,
     plan: planFaults({
-      words,
+      specs,
       nemeses,
       capabilities: new Set(['processes', 'links'] as const),
       nodes: 5,
@@ -89,14 +89,14 @@ function stages(): readonly string[] {
   return events.flatMap((event) => (event.type === 'stage' ? [event.stage] : []));
 }
 
-function expectTidy(store: FakeStore): void {
+function expectCleanedUp(store: FakeStore): void {
   expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
 }
 
 describe('a violation found by the background checker', () => {
   test('ends the run immediately and skips the remaining faults, final reads and gates', async () => {
     const { judge, find } = fakeJudge();
-    const { clock, store, options, go } = scene({ judge, okMin: 1_000_000 });
+    const { clock, store, options, go } = setUp({ judge, okMin: 1_000_000 });
     const first = defined(options.plan[0], 'a planned fault');
     const foundNs = first.atNs + first.durationNs / 2;
     void clock.sleep(foundNs).then(find);
@@ -113,15 +113,15 @@ describe('a violation found by the background checker', () => {
     expect(last?.time).toBeLessThanOrEqual(endedEarly?.atNs ?? 0);
     expect(clock.now()).toBeLessThan(foundNs + 4 * SECOND);
     expect(readFileSync(paths.runLog, 'utf8')).toContain('ends early: violation');
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('ends the run at the start of the workload if it was found earlier', async () => {
     const { judge, find } = fakeJudge();
     find();
-    const { go, store } = scene({ judge });
+    const { go, store } = setUp({ judge });
     expect((await go()).endedEarly?.type).toBe('violation');
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 });
 
@@ -129,15 +129,15 @@ describe('the disk limit of a run', () => {
   const MIB = 1024 ** 2;
 
   /** Sets up a run that writes one MiB per second. */
-  function spent(maxBytes: number) {
-    const { clock, store, options } = scene();
+  function setUpWithLimit(maxBytes: number) {
+    const { clock, store, options } = setUp();
     const usedBytes = async (): Promise<number> => (clock.now() / SECOND) * MIB;
     const go = () => clock.drive(run({ ...options, disk: { maxBytes, usedBytes } }));
     return { clock, store, go };
   }
 
   test('ends the workload early, but faults still heal and the final reads still run', async () => {
-    const { clock, store, go } = spent(12 * MIB);
+    const { clock, store, go } = setUpWithLimit(12 * MIB);
     const { endedEarly, faults, silentNodes, settledAgain } = await go();
     expect(endedEarly).toMatchObject({ type: 'disk', maxBytes: 12 * MIB });
     expect(endedEarly?.atNs).toBeLessThan(12 * SECOND);
@@ -145,14 +145,14 @@ describe('the disk limit of a run', () => {
     expect(stages()).toEqual(['up', 'settle', 'run', 'heal', 'final-reads', 'down']);
     expect([settledAgain, silentNodes]).toEqual([true, []]);
     expect(new Set(faults.map(({ outcome }) => outcome))).toEqual(new Set(['injected', 'skipped']));
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('is named by the failed gate of a fault that it prevented', async () => {
     // With 12 MiB, one fault of each kind is injected in time. With 8 MiB, only the first is.
-    expect((await spent(12 * MIB).go()).gateFailures).toEqual([]);
+    expect((await setUpWithLimit(12 * MIB).go()).gateFailures).toEqual([]);
     rmSync(paths.history);
-    const { gateFailures, faults } = await spent(8 * MIB).go();
+    const { gateFailures, faults } = await setUpWithLimit(8 * MIB).go();
     expect(faults.filter(({ outcome }) => outcome === 'injected')).toHaveLength(1);
     expect(gateFailures.map(({ sentence }) => sentence)).toEqual([
       expect.stringContaining('disk limit'),
@@ -161,23 +161,25 @@ describe('the disk limit of a run', () => {
 
   test('fails the run if disk usage cannot be measured', async () => {
     const usedBytes = (): Promise<number> => Promise.reject(new Error('no such disk'));
-    const { store, go } = scene({ disk: { maxBytes: 12 * MIB, usedBytes } });
+    const { store, go } = setUp({ disk: { maxBytes: 12 * MIB, usedBytes } });
     await expect(go()).rejects.toThrow('no such disk');
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('does not end a run that stays below it', async () => {
-    const { go } = scene({ disk: { maxBytes: 12 * MIB, usedBytes: async () => MIB } });
+    const { go } = setUp({ disk: { maxBytes: 12 * MIB, usedBytes: async () => MIB } });
     expect(await go()).toMatchObject({ endedEarly: undefined, gateFailures: [] });
   });
 });
 
 test("the background checker is notified once of each finished key, after the key's last operation", async () => {
   const { judge, finished } = fakeJudge();
-  await scene({ judge }).go();
+  await setUp({ judge }).go();
   const events = lines<HistoryEvent>(paths.history);
   expect(finished.length).toBeGreaterThan(50);
   expect(new Set(finished.map(({ key }) => key)).size).toBe(finished.length);
-  const told = new Map(finished.map(({ key, line }) => [key, line]));
-  expect(events.filter(({ key = '', index }) => index >= (told.get(key) ?? Infinity))).toEqual([]);
+  const finishedLines = new Map(finished.map(({ key, line }) => [key, line]));
+  expect(
+    events.filter(({ key = '', index }) => index >= (finishedLines.get(key) ?? Infinity)),
+  ).toEqual([]);
 });

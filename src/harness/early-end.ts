@@ -1,10 +1,10 @@
 import type { Clock } from '../contracts/clock.ts';
-import { type DiskBudget, untilSpent } from './disk-budget.ts';
+import { type DiskBudget, waitForDiskLimit } from './disk-budget.ts';
 import type { EarlyEnd } from '../results/cluster-log.ts';
 import type { RunningJudge } from './run-options.ts';
 import { aborted } from './interpreter/interpreter.ts';
 
-interface EarlyEndParts {
+interface EarlyEndOptions {
   readonly clock: Clock;
   readonly judge: RunningJudge | undefined;
   readonly disk: DiskBudget | undefined;
@@ -14,12 +14,12 @@ interface EarlyEndParts {
 
 /** Detects the conditions that end the workload early: a violation, or the disk limit. */
 export class EarlyEndWatch {
-  readonly #parts: EarlyEndParts;
+  readonly #options: EarlyEndOptions;
   readonly #ended = new AbortController();
   #end: EarlyEnd | undefined;
 
-  constructor(parts: EarlyEndParts) {
-    this.#parts = parts;
+  constructor(options: EarlyEndOptions) {
+    this.#options = options;
   }
 
   /** The first reason to end the run early, if any. */
@@ -34,28 +34,29 @@ export class EarlyEndWatch {
 
   /** Watches until `signal` aborts or the run must end. Rejects if disk usage cannot be read. */
   async run(signal: AbortSignal): Promise<void> {
-    const { judge, disk, clock } = this.#parts;
+    const { judge, disk, clock } = this.#options;
     const stop = AbortSignal.any([signal, this.signal]);
     const onViolation = (): void => {
       const violation = judge?.violation;
-      if (violation !== undefined) this.#note({ type: 'violation', atNs: clock.now(), violation });
+      if (violation !== undefined)
+        this.#endRun({ type: 'violation', atNs: clock.now(), violation });
     };
     judge?.violated.addEventListener('abort', onViolation, { once: true });
     if (judge?.violated.aborted === true) onViolation();
     try {
       if (disk === undefined) return await aborted(stop);
-      const usedBytes = await untilSpent(disk, clock, stop);
+      const usedBytes = await waitForDiskLimit(disk, clock, stop);
       if (usedBytes === undefined) return;
-      this.#note({ type: 'disk', atNs: clock.now(), usedBytes, maxBytes: disk.maxBytes });
+      this.#endRun({ type: 'disk', atNs: clock.now(), usedBytes, maxBytes: disk.maxBytes });
     } finally {
       judge?.violated.removeEventListener('abort', onViolation);
     }
   }
 
-  #note(end: EarlyEnd): void {
+  #endRun(end: EarlyEnd): void {
     if (this.#end !== undefined) return;
     this.#end = end;
-    this.#parts.onEnd(end);
+    this.#options.onEnd(end);
     this.#ended.abort();
   }
 }

@@ -1,5 +1,5 @@
 import { SECOND } from '../lib/duration.ts';
-import { type FaultStretch, RECOVERY_NS } from '../analysis/statistics/phase.ts';
+import { type FaultInterval, RECOVERY_NS } from '../analysis/statistics/phase.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** A write acknowledged up to this long before a fault may not be replicated or synced yet. */
@@ -19,7 +19,7 @@ interface KeyUse {
 export interface ExposedKeysOptions {
   readonly mutations: readonly string[];
   readonly nowNs: () => number;
-  readonly faults: () => readonly FaultStretch[];
+  readonly faults: () => readonly FaultInterval[];
   /** Called once for each key that gets no final read. */
   readonly release: (key: string) => void;
 }

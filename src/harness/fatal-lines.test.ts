@@ -7,7 +7,7 @@ import { SECOND } from '../lib/duration.ts';
 import { FatalLineWatch } from './fatal-lines.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
 
-function watched() {
+function setUpWatch() {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-fatal-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const clock = new SimulatedClock();
@@ -26,19 +26,19 @@ const fault = (kind: string, victim: string) =>
   }) as unknown as FaultRecord;
 
 test('a fatal log line is reported once, even if it is colored, split across writes and follows a long line', () => {
-  const { watch, log } = watched();
+  const { watch, log } = setUpWatch();
   log(`${'x'.repeat(100_000)}\n\u001B[31mPAN`);
-  expect(watch.unexplained([])).toEqual([]);
+  expect(watch.findUnexplained([])).toEqual([]);
   log('IC: bad page\u001B[0m\r\nPANIC: again\n');
-  expect(watch.unexplained([])).toMatchObject([{ node: 'n1', text: 'PANIC: bad page' }]);
+  expect(watch.findUnexplained([])).toMatchObject([{ node: 'n1', text: 'PANIC: bad page' }]);
 });
 
 test('a fatal line that explains an exit is not reported a second time', () => {
-  const { watch, log } = watched();
+  const { watch, log } = setUpWatch();
   log('PANIC: bad page\n');
   expect(watch.takeCauseOfExit('n2')).toBeUndefined();
   expect(watch.takeCauseOfExit('n1')).toBe('PANIC: bad page');
-  expect(watch.unexplained([])).toEqual([]);
+  expect(watch.findUnexplained([])).toEqual([]);
 });
 
 test.each([
@@ -47,18 +47,18 @@ test.each([
   'AssertionError [ERR_ASSERTION]: term went back',
   "thread 'main' panicked at src/log.rs:4:5:",
 ])('the assertion message %j explains an exit but is not a finding by itself', (line) => {
-  const { watch, log } = watched();
+  const { watch, log } = setUpWatch();
   log(`${line}\n${'goroutine 7 [select]:\n'.repeat(5_000)}`);
-  expect(watch.unexplained([])).toEqual([]);
+  expect(watch.findUnexplained([])).toEqual([]);
   expect(watch.takeCauseOfExit('n1')).toBe(line);
 });
 
 test('a disk fault explains a fatal log line only on its victim and only around the time of the fault', async () => {
-  const { watch, log, clock } = watched();
+  const { watch, log, clock } = setUpWatch();
   log('PANIC: no space left\n');
-  expect(watch.unexplained([fault('disk', 'n1')])).toEqual([]);
-  expect(watch.unexplained([fault('disk', 'n2'), fault('partition', 'n1')])).toHaveLength(1);
+  expect(watch.findUnexplained([fault('disk', 'n1')])).toEqual([]);
+  expect(watch.findUnexplained([fault('disk', 'n2'), fault('partition', 'n1')])).toHaveLength(1);
   await clock.drive(clock.sleep(60 * SECOND));
   log('PANIC: later\n');
-  expect(watch.unexplained([fault('disk', 'n1')])).toMatchObject([{ text: 'PANIC: later' }]);
+  expect(watch.findUnexplained([fault('disk', 'n1')])).toMatchObject([{ text: 'PANIC: later' }]);
 });

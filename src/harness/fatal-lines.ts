@@ -1,11 +1,11 @@
 import type { Clock } from '../contracts/clock.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { LogFollower, readable } from '../lib/log-tail.ts';
+import { LogFollower, sanitizeLine } from '../lib/log-tail.ts';
 
-const LOOK_NS = 200 * MILLISECOND;
+const POLL_INTERVAL_NS = 200 * MILLISECOND;
 /** A log line may explain an exit that follows within this time. A core dump takes seconds. */
-const DYING_NS = 10 * SECOND;
+const EXIT_DELAY_NS_MAX = 10 * SECOND;
 /** These faults can legitimately make a node log a fatal error and stop. */
 const STOPPING_KINDS: ReadonlySet<string> = new Set(['damage', 'disk', 'memory', 'power']);
 /** Such a fault also explains lines for this long after its end, because healing takes time. */
@@ -26,7 +26,7 @@ export interface FatalLine {
   readonly isFatal: boolean;
 }
 
-export interface FatalLineParts {
+export interface FatalLineOptions {
   readonly clock: Clock;
   /** The log file of each node. */
   readonly logs: ReadonlyMap<string, string>;
@@ -35,35 +35,35 @@ export interface FatalLineParts {
 
 /** Follows the logs of all nodes and collects the lines that indicate a crash. */
 export class FatalLineWatch {
-  readonly #parts: FatalLineParts;
+  readonly #options: FatalLineOptions;
   readonly #followers: readonly (readonly [node: string, LogFollower])[];
   #lines: FatalLine[] = [];
 
-  constructor(parts: FatalLineParts) {
-    this.#parts = parts;
-    this.#followers = Array.from(parts.logs, ([node, file]) => [node, new LogFollower(file)]);
+  constructor(options: FatalLineOptions) {
+    this.#options = options;
+    this.#followers = Array.from(options.logs, ([node, file]) => [node, new LogFollower(file)]);
   }
 
   /** Polls the logs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#look();
-      await this.#parts.clock.sleep(LOOK_NS, signal);
+      this.#poll();
+      await this.#options.clock.sleep(POLL_INTERVAL_NS, signal);
     }
   }
 
   /** Removes and returns the log line that explains why a node just exited, if there is one. */
   takeCauseOfExit(node: string): string | undefined {
-    this.#look();
-    const sinceNs = this.#parts.clock.now() - DYING_NS;
+    this.#poll();
+    const sinceNs = this.#options.clock.now() - EXIT_DELAY_NS_MAX;
     const recent = this.#lines.filter((line) => line.node === node && line.atNs >= sinceNs);
     this.#lines = this.#lines.filter((line) => !recent.includes(line));
     return (recent.find(({ isFatal }) => isFatal) ?? recent[0])?.text;
   }
 
   /** Returns each node's first fatal line that neither belongs to an exit nor is due to a fault. */
-  unexplained(faults: readonly FaultRecord[]): readonly FatalLine[] {
-    this.#look();
+  findUnexplained(faults: readonly FaultRecord[]): readonly FatalLine[] {
+    this.#poll();
     const lines = this.#lines.filter(
       (line) => line.isFatal && !faults.some((fault) => explains(fault, line)),
     );
@@ -71,8 +71,8 @@ export class FatalLineWatch {
   }
 
   /** Stores at most one line per node and poll, so that a flood of errors uses little memory. */
-  #look(): void {
-    const { clock, patterns } = this.#parts;
+  #poll(): void {
+    const { clock, patterns } = this.#options;
     for (const [node, follower] of this.#followers) {
       let fatal: string | undefined;
       let assertion: string | undefined;
@@ -83,7 +83,12 @@ export class FatalLineWatch {
       }
       const line = fatal ?? assertion;
       if (line === undefined) continue;
-      this.#lines.push({ node, text: readable(line), atNs: clock.now(), isFatal: line === fatal });
+      this.#lines.push({
+        node,
+        text: sanitizeLine(line),
+        atNs: clock.now(),
+        isFatal: line === fatal,
+      });
     }
   }
 }

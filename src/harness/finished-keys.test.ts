@@ -5,10 +5,10 @@ import { defined } from '../lib/assert.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { FinishedKeys } from './finished-keys.ts';
 
-const ASKED = { process: 0, client: 0, nowNs: 0 };
+const REQUEST = { process: 0, client: 0, nowNs: 0 };
 
 function draw({ generator }: FinishedKeys): Invocation {
-  const drawn = generator.next(ASKED);
+  const drawn = generator.next(REQUEST);
   if (drawn.type !== 'invoke') throw new Error(`expected an invocation, got ${drawn.type}`);
   return drawn.invocation;
 }
@@ -18,10 +18,10 @@ function end({ generator }: FinishedKeys, invocation: Invocation): void {
 }
 
 test('a key is reported as finished once, after the generator retires it and its operations end', () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   const options = { keyOps: 10, concurrency: 8, values: undefined };
   const generator = register.generator(options, makeRandom('1'));
-  const keys = new FinishedKeys(generator, (key) => void told.push(key));
+  const keys = new FinishedKeys(generator, (key) => void reported.push(key));
   const random = makeRandom('2');
   const open: Invocation[] = [];
   const counts = new Map<string, number>();
@@ -30,28 +30,28 @@ test('a key is reported as finished once, after the generator retires it and its
     const invocation = draw(keys);
     const { key = '' } = invocation;
     counts.set(key, (counts.get(key) ?? 0) + 1);
-    if (told.includes(key)) wrong.push(`${key} was used after it was reported`);
+    if (reported.includes(key)) wrong.push(`${key} was used after it was reported`);
     open.push(invocation);
     if (open.length < 8) continue;
     const [ended] = open.splice(random.integer(0, open.length - 1), 1);
-    const before = told.length;
+    const before = reported.length;
     end(keys, defined(ended, 'an open operation'));
-    for (const finished of told.slice(before)) {
+    for (const finished of reported.slice(before)) {
       if (open.some((each) => each.key === finished))
         wrong.push(`${finished} still has an operation in flight`);
     }
   }
   expect(wrong).toEqual([]);
-  expect(new Set(told).size).toBe(told.length);
-  expect(told.length).toBeGreaterThan(400);
-  expect(told.filter((key) => counts.get(key) !== 10)).toEqual([]);
+  expect(new Set(reported).size).toBe(reported.length);
+  expect(reported.length).toBeGreaterThan(400);
+  expect(reported.filter((key) => counts.get(key) !== 10)).toEqual([]);
   const named = keys.generator.finalReads().map(({ key }) => key ?? '');
-  expect(named.filter((key) => told.includes(key))).toEqual([]);
-  expect(counts.size - told.length).toBeLessThan(50);
+  expect(named.filter((key) => reported.includes(key))).toEqual([]);
+  expect(counts.size - reported.length).toBeLessThan(50);
 });
 
 test('a key is not reported as finished while one of its operations is in flight', () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   const finished = ['k0', 'k1'];
   let drawn = 0;
   const keys = new FinishedKeys(
@@ -63,13 +63,13 @@ test('a key is not reported as finished while one of its operations is in flight
       finalReads: () => [],
       takeFinishedKeys: () => (drawn === 2 ? finished.splice(0) : []),
     },
-    (key) => void told.push(key),
+    (key) => void reported.push(key),
   );
   const first = draw(keys);
   const second = draw(keys);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   end(keys, second);
-  expect(told).toEqual(['k1']);
+  expect(reported).toEqual(['k1']);
   end(keys, first);
-  expect(told).toEqual(['k1', 'k0']);
+  expect(reported).toEqual(['k1', 'k0']);
 });

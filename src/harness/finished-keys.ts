@@ -6,22 +6,22 @@ import type { Generator } from '../contracts/workload.ts';
  * and all its operations have ended. An operation that never ends keeps its key open.
  */
 export class FinishedKeys {
-  readonly #tell: (key: string) => void;
+  readonly #onFinished: (key: string) => void;
   /** The number of generated operations on each key that have not ended. */
-  readonly #underWay = new Map<string, number>();
+  readonly #inFlight = new Map<string, number>();
   /** Keys that the generator has retired but that still have operations in flight. */
   readonly #finishing = new Set<string>();
   /** The wrapped generator. Callers must use it instead of the original one. */
   readonly generator: Generator;
 
-  constructor(generator: Generator, tell: (key: string) => void) {
-    this.#tell = tell;
+  constructor(generator: Generator, onFinished: (key: string) => void) {
+    this.#onFinished = onFinished;
     const takeFinished = (): void => {
       for (const key of generator.takeFinishedKeys()) this.#finish(key);
     };
     this.generator = {
-      next: (asked) => {
-        const draw = generator.next(asked);
+      next: (request) => {
+        const draw = generator.next(request);
         if (draw.type === 'invoke') this.#begin(draw.invocation);
         takeFinished();
         return draw;
@@ -37,22 +37,22 @@ export class FinishedKeys {
   }
 
   #begin({ key }: Invocation): void {
-    if (key !== undefined) this.#underWay.set(key, (this.#underWay.get(key) ?? 0) + 1);
+    if (key !== undefined) this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1);
   }
 
   #end({ key }: Invocation): void {
-    const count = key === undefined ? undefined : this.#underWay.get(key);
+    const count = key === undefined ? undefined : this.#inFlight.get(key);
     if (key === undefined || count === undefined) return;
     if (count > 1) {
-      this.#underWay.set(key, count - 1);
+      this.#inFlight.set(key, count - 1);
       return;
     }
-    this.#underWay.delete(key);
-    if (this.#finishing.delete(key)) this.#tell(key);
+    this.#inFlight.delete(key);
+    if (this.#finishing.delete(key)) this.#onFinished(key);
   }
 
   #finish(key: string): void {
-    if (this.#underWay.has(key)) this.#finishing.add(key);
-    else this.#tell(key);
+    if (this.#inFlight.has(key)) this.#finishing.add(key);
+    else this.#onFinished(key);
   }
 }

@@ -3,7 +3,7 @@ import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { Pace } from './interpreter/pace.ts';
 import type { FinishedOperation } from './recorder.ts';
 
-export interface LoadMeterParts {
+export interface LoadMeterOptions {
   readonly concurrency: number;
   /** The requested rate of an open loop; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
@@ -23,7 +23,7 @@ interface CpuMeter {
  * user must know, because the latencies then describe a different load.
  */
 export class LoadMeter {
-  readonly #parts: LoadMeterParts;
+  readonly #options: LoadMeterOptions;
   readonly #late = new LatencyHistogram();
   readonly #cpu: CpuMeter;
   #busyNs = 0;
@@ -36,8 +36,8 @@ export class LoadMeter {
       }
     | undefined;
 
-  constructor(parts: LoadMeterParts, cpu: CpuMeter = threadCpu()) {
-    this.#parts = parts;
+  constructor(options: LoadMeterOptions, cpu: CpuMeter = threadCpu()) {
+    this.#options = options;
     this.#cpu = cpu;
   }
 
@@ -48,7 +48,7 @@ export class LoadMeter {
 
   /** Marks the time after which no operation starts. Only the first call counts. */
   end(nowNs: number): void {
-    const { pace, nodesCpuNs } = this.#parts;
+    const { pace, nodesCpuNs } = this.#options;
     this.#ended ??= {
       ns: nowNs,
       due: pace.dueBy(nowNs) ?? null,
@@ -61,7 +61,7 @@ export class LoadMeter {
   report(nowNs: number): LoadReport {
     this.end(nowNs);
     const { ns = nowNs, due = null, cpu = 0, nodesCpuNs = null } = this.#ended ?? {};
-    const { concurrency, ratePerSecond, beganNs } = this.#parts;
+    const { concurrency, ratePerSecond, beganNs } = this.#options;
     const started = this.#late.count;
     const perNs = (value: number, lengthNs: number): number =>
       lengthNs > 0 ? value / lengthNs : 0;

@@ -6,7 +6,7 @@ import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { ExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
-import { askEveryNode } from './interpreter/final-reads.ts';
+import { readFromEveryNode } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
 import type { FinishedOperation } from './recorder.ts';
 import { WriteLog } from './write-log.ts';
@@ -106,14 +106,14 @@ export class LossCheck {
   }
 
   /** Performs the additional reads. Must be called after the workload's final reads. */
-  async readFurther(options: LossReadOptions): Promise<void> {
+  async performExtraReads(options: LossReadOptions): Promise<void> {
     if (options.nodes.length === 0) return;
-    const { lookAt } = this.#options.workload;
+    const { finalReadsFor } = this.#options.workload;
     const { clock } = options;
     const exposed = this.#exposed?.take() ?? [];
-    const reads = [...exposed, ...this.#suspects.keys].flatMap((key) => lookAt(key));
+    const reads = [...exposed, ...this.#suspects.keys].flatMap((key) => finalReadsFor(key));
     const readByNs = clock.now() + STEP_NS_MAX;
-    await until(
+    await runWithDeadline(
       () => readByNs,
       options,
       (step) => (this.#isQueue ? this.#drain(reads, step) : this.#readInParallel(reads, step)),
@@ -122,7 +122,7 @@ export class LossCheck {
     const settledNs = (): number =>
       Math.max(this.#advancedNs, startNs + Math.min(this.#stalenessNs, STALENESS_NS_MAX));
     const limitNs = (): number => Math.min(settledNs() + STEP_NS_MAX, startNs + CONVERGENCE_NS_MAX);
-    await until(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
+    await runWithDeadline(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
   }
 
   #retire(key: string): void {
@@ -205,7 +205,7 @@ export class LossCheck {
     // Wait for all clients even if one fails: none may still write to the history afterwards.
     const results = await Promise.allSettled(
       Array.from(shares, ([i, invocations]) =>
-        askEveryNode({ ...options, invocations, firstProcess: firstProcess + i * ids }),
+        readFromEveryNode({ ...options, invocations, firstProcess: firstProcess + i * ids }),
       ),
     );
     for (const result of results) if (result.status === 'rejected') throw result.reason;
@@ -213,12 +213,12 @@ export class LossCheck {
 
   async #read(invocations: readonly Invocation[], options: LossReadOptions): Promise<void> {
     if (invocations.length === 0) return;
-    await askEveryNode({ ...options, invocations, firstProcess: this.#nextProcess });
+    await readFromEveryNode({ ...options, invocations, firstProcess: this.#nextProcess });
   }
 }
 
 /** Runs `work` and aborts it at a deadline, which may be extended in the meantime. */
-async function until(
+async function runWithDeadline(
   limitNs: () => number,
   options: LossReadOptions,
   work: (options: LossReadOptions) => Promise<void>,
@@ -241,7 +241,7 @@ async function until(
  */
 export class SuspectKeys {
   readonly #release: (key: string) => void;
-  #kept: { readonly key: string; readonly writes: number }[] = [];
+  #retained: { readonly key: string; readonly writes: number }[] = [];
   #offered = 0;
   #stride = 1;
 
@@ -251,16 +251,16 @@ export class SuspectKeys {
   }
 
   get keys(): readonly string[] {
-    return this.#kept.map(({ key }) => key);
+    return this.#retained.map(({ key }) => key);
   }
 
   offer(key: string, writes: number): void {
     if (this.#offered++ % this.#stride !== 0) return this.#release(key);
-    this.#kept.push({ key, writes });
-    const total = this.#kept.reduce((sum, each) => sum + each.writes, 0);
-    if (this.#kept.length <= (total > WRITES_MAX ? 1 : KEYS_MAX)) return;
+    this.#retained.push({ key, writes });
+    const total = this.#retained.reduce((sum, each) => sum + each.writes, 0);
+    if (this.#retained.length <= (total > WRITES_MAX ? 1 : KEYS_MAX)) return;
     this.#stride *= 2;
-    for (const [i, each] of this.#kept.entries()) if (i % 2 === 1) this.#release(each.key);
-    this.#kept = this.#kept.filter((_, i) => i % 2 === 0);
+    for (const [i, each] of this.#retained.entries()) if (i % 2 === 1) this.#release(each.key);
+    this.#retained = this.#retained.filter((_, i) => i % 2 === 0);
   }
 }

@@ -7,7 +7,7 @@ import { FatalLineWatch } from './fatal-lines.ts';
 import type { RunFiles } from './run-files.ts';
 import type { RunOptions } from './run-options.ts';
 
-export interface NodeExitParts {
+export interface NodeExitContext {
   readonly options: Pick<RunOptions, 'clock' | 'target' | 'paths' | 'onNodeExit'>;
   readonly files: RunFiles;
   /** Ends the run with an error. */
@@ -17,31 +17,31 @@ export interface NodeExitParts {
 /** Records nodes that exit unexpectedly or log a fatal error, and decides which ones crashed. */
 export class NodeExits {
   readonly all: (UnexpectedExit & NodeExit)[] = [];
-  readonly #parts: NodeExitParts;
+  readonly #context: NodeExitContext;
   /** The nodes that have responded to a probe at least once. */
   readonly #ready = new Set<string>();
   #fatalLines: FatalLineWatch | undefined;
 
-  constructor(parts: NodeExitParts) {
-    this.#parts = parts;
+  constructor(context: NodeExitContext) {
+    this.#context = context;
   }
 
-  noteReady(node: string): void {
+  markReady(node: string): void {
     this.#ready.add(node);
   }
 
   /** Listens for exits from now on, and follows the logs until `signal` aborts. */
   watch(cluster: Cluster, signal: AbortSignal): Promise<void> {
-    const { clock, target, paths } = this.#parts.options;
+    const { clock, target, paths } = this.#context.options;
     const logs = new Map(cluster.nodes.map((node) => [node, nodeLogPath(paths, node)]));
     this.#fatalLines = new FatalLineWatch({ clock, logs, patterns: target.fatalPatterns ?? [] });
-    cluster.onUnexpectedExit((exit) => this.#noteExit(exit));
+    cluster.onUnexpectedExit((exit) => this.#handleExit(exit));
     return this.#fatalLines.run(signal);
   }
 
   /** Must be called once, before the cluster stops. Errors logged during shutdown do not count. */
   reportFatalLines(faults: readonly FaultRecord[]): void {
-    for (const { node, text, atNs } of this.#fatalLines?.unexplained(faults) ?? []) {
+    for (const { node, text, atNs } of this.#fatalLines?.findUnexplained(faults) ?? []) {
       if (!this.#ready.has(node)) continue;
       const logged = { fatalLine: text, isLoggedOnly: true, finding: NODE_CRASHED };
       this.#record({ node: nodeId(node), code: null, signal: null, ...logged, atNs });
@@ -52,7 +52,7 @@ export class NodeExits {
    * Records an unexpected exit. It counts as a crash of the store only if the node had responded
    * before and its exit code or signal is known. Otherwise the launcher may be at fault.
    */
-  #noteExit(ended: UnexpectedExit): void {
+  #handleExit(ended: UnexpectedExit): void {
     const { node, code, signal, explainedBy } = ended;
     const wasSeen = code !== null || signal !== null;
     const isFinding = this.#ready.has(node) && wasSeen && explainedBy === undefined;
@@ -61,7 +61,7 @@ export class NodeExits {
       ...ended,
       ...(isFinding ? { finding: NODE_CRASHED } : {}),
       ...(fatalLine === undefined ? {} : { fatalLine }),
-      atNs: this.#parts.options.clock.now(),
+      atNs: this.#context.options.clock.now(),
     });
   }
 
@@ -69,14 +69,14 @@ export class NodeExits {
     const { atNs, ...event } = exit;
     const { node, code, signal, isLoggedOnly = false } = exit;
     this.all.push(exit);
-    this.#parts.options.onNodeExit?.(exit);
+    this.#context.options.onNodeExit?.(exit);
     try {
-      this.#parts.files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
+      this.#context.files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
       const ended = `exited unexpectedly (code ${code}, signal ${signal})`;
-      this.#parts.files.log.line(`${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`);
+      this.#context.files.log.line(`${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`);
     } catch (error) {
       // The caller is the cluster, which cannot handle an error such as a full disk.
-      this.#parts.fail(error);
+      this.#context.fail(error);
     }
   }
 }

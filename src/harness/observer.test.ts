@@ -14,7 +14,7 @@ const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [
   ReturnType<typeof nodeId>,
 ];
 
-function observed() {
+function setUpObserver() {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3);
   const events: ClusterEvent[] = [];
@@ -34,7 +34,7 @@ function observed() {
 }
 
 test('the observer knows no leader before its first probe', async () => {
-  const { observer, watch } = observed();
+  const { observer, watch } = setUpObserver();
   expect(observer.view().leader).toBeUndefined();
   await watch(100 * MILLISECOND);
   expect(observer.view().leader).toBe(n1);
@@ -42,15 +42,15 @@ test('the observer knows no leader before its first probe', async () => {
 });
 
 test('the observer records the status of every node about five times per second', async () => {
-  const { store, events, watch } = observed();
-  store.mute.add(n2);
+  const { store, events, watch } = setUpObserver();
+  store.unresponsive.add(n2);
   await watch(2 * SECOND - 1);
   expect(events.filter(({ type }) => type === 'status')).toHaveLength(20);
   expect(events.filter(({ type }) => type === 'unreachable')).toHaveLength(10);
 });
 
 test('if two nodes claim leadership, the observer picks the one with the higher term', async () => {
-  const { store, observer, watch } = observed();
+  const { store, observer, watch } = setUpObserver();
   await watch(100 * MILLISECOND);
   await store.links.cut(
     [n2, n3].flatMap((other) => [
@@ -65,7 +65,7 @@ test('if two nodes claim leadership, the observer picks the one with the higher 
 });
 
 test('a node status that is older than a second is ignored', async () => {
-  const { clock, observer, watch } = observed();
+  const { clock, observer, watch } = setUpObserver();
   await watch(100 * MILLISECOND);
   await clock.drive(clock.sleep(2 * SECOND));
   expect(observer.view().leader).toBeUndefined();
@@ -73,7 +73,7 @@ test('a node status that is older than a second is ignored', async () => {
 });
 
 test('an election counts only if it is new, in a higher term, and won by a node that is not a victim', async () => {
-  const { clock, store, observer, watch } = observed();
+  const { clock, store, observer, watch } = setUpObserver();
   await watch(100 * MILLISECOND);
   const sinceNs = clock.now();
   const termBefore = observer.termMax;
@@ -115,7 +115,7 @@ test.each([
 );
 
 test('Observer.until resolves when the condition holds, the time is up, or the signal aborts', async () => {
-  const { clock, observer } = observed();
+  const { clock, observer } = setUpObserver();
   const never = new AbortController();
   const atOneSecond = (): boolean => clock.now() >= SECOND;
   expect(await clock.drive(observer.until(atOneSecond, 5 * SECOND, never.signal))).toBe(true);
@@ -127,7 +127,7 @@ test('Observer.until resolves when the condition holds, the time is up, or the s
 });
 
 test('the observer discards a leader once any node is seen in a higher term', async () => {
-  const { clock, store, observer, watch } = observed();
+  const { clock, store, observer, watch } = setUpObserver();
   await watch(100 * MILLISECOND);
   await store.links.cut(
     [n2, n3].flatMap((other) => [
@@ -138,14 +138,14 @@ test('the observer discards a leader once any node is seen in a higher term', as
   await watch(500 * MILLISECOND);
   expect(observer.leader()).toBe(n2);
   expect(observer.termMax).toBe(2);
-  store.mute.add(n2);
+  store.unresponsive.add(n2);
   await clock.drive(observer.refresh());
   expect(observer.status(n1)?.role).toBe('leader');
   expect(observer.leader()).toBeUndefined();
 });
 
 test('a late response to an older probe does not replace a newer status', async () => {
-  const { clock, store } = observed();
+  const { clock, store } = setUpObserver();
   let isSlow = true;
   const observer = new Observer({
     clock,
@@ -215,7 +215,7 @@ test('a cluster whose nodes report their leader is not settled while one node re
 });
 
 /** Sets up a cluster of three members and one spare node. */
-function withSpare() {
+function setUpWithSpare() {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3, 1);
   const events: ClusterEvent[] = [];
@@ -236,29 +236,31 @@ function withSpare() {
 }
 
 test("a spare node is not a voter and need not be in the leader's term", async () => {
-  const { clock, store, observer } = withSpare();
+  const { clock, store, observer } = setUpWithSpare();
   await clock.drive(observer.refresh());
   expect(observer.status(nodeId('n4'))?.term).toBe(0);
   expect(observer.view()).toMatchObject({ nodes: store.nodes, voters: [n1, n2, n3] });
   expect(observer.isSettled()).toBe(true);
-  store.mute.add(nodeId('n4'));
+  store.unresponsive.add(nodeId('n4'));
   await clock.drive(observer.refresh());
   expect(observer.isSettled()).toBe(false);
 });
 
 test('the observer takes the membership from the leader and records each change once', async () => {
-  const { events, observer, change } = withSpare();
+  const { events, observer, change } = setUpWithSpare();
   await change('n1', 'n2', 'n3', 'n4');
   expect(observer.view().voters).toEqual(['n1', 'n2', 'n3', 'n4']);
   await change('n2', 'n4');
   expect(observer.view()).toMatchObject({ voters: ['n2', 'n4'], first: ['n1', 'n2', 'n3'] });
   await change('n2', 'n4');
-  const told = events.flatMap((event) => (event.type === 'members' ? [event.voters.join()] : []));
-  expect(told).toEqual(['n1,n2,n3,n4', 'n2,n4']);
+  const recorded = events.flatMap((event) =>
+    event.type === 'members' ? [event.voters.join()] : [],
+  );
+  expect(recorded).toEqual(['n1,n2,n3,n4', 'n2,n4']);
 });
 
 test('a cluster stays settled while a removed node keeps campaigning', async () => {
-  const { clock, store, observer, change } = withSpare();
+  const { clock, store, observer, change } = setUpWithSpare();
   await change('n1', 'n2');
   store.claim(nodeId('n3'), 99);
   await clock.drive(observer.refresh());
@@ -268,7 +270,7 @@ test('a cluster stays settled while a removed node keeps campaigning', async () 
 });
 
 test('a cluster is not settled during a membership change', async () => {
-  const { clock, store, observer } = withSpare();
+  const { clock, store, observer } = setUpWithSpare();
   await clock.drive(observer.refresh());
   const changing = store.admin.changeMembers('fake://n1', [n1, n2], SECOND);
   await clock.drive(clock.sleep(20 * MILLISECOND));

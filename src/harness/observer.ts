@@ -11,7 +11,7 @@ import type { ClusterEvent } from '../results/cluster-log.ts';
 const INTERVAL_NS = 200 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
 /** A node's status expires after this time. */
-const FRESH_NS = SECOND;
+const STATUS_TTL_NS = SECOND;
 /** The polling interval while waiting for a condition. */
 const WAIT_STEP_NS = 20 * MILLISECOND;
 const TRANSITIONS_MAX = 10_000;
@@ -53,7 +53,7 @@ export interface ElectionQuery {
 
 interface Sample {
   /** When the probe was sent. */
-  readonly askedNs: number;
+  readonly probedNs: number;
   readonly atNs: number;
   readonly status: NodeStatus | undefined;
   /** Why the probe failed, if the target gave a reason. */
@@ -95,20 +95,20 @@ export class Observer implements ClusterObservations {
 
   constructor(options: ObserverOptions) {
     this.#options = options;
-    this.#voters = this.#inOrder(options.first ?? options.nodes);
+    this.#voters = this.#sortNodes(options.first ?? options.nodes);
   }
 
   /** Probes until `signal` aborts. Each node has its own loop, so a slow node delays no other. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, nodes, isMeasuring = () => false } = this.#options;
-    const again = async (look: () => Promise<void>): Promise<void> => {
+    const repeat = async (observe: () => Promise<void>): Promise<void> => {
       while (!signal.aborted) {
-        if (!isMeasuring()) await look();
+        if (!isMeasuring()) await observe();
         await clock.sleep(INTERVAL_NS, signal);
       }
     };
-    const looks = nodes.map((node) => () => this.#sample(node));
-    await Promise.all([...looks, () => this.#askMembers()].map(again));
+    const observations = nodes.map((node) => () => this.#sample(node));
+    await Promise.all([...observations, () => this.#refreshMembers()].map(repeat));
   }
 
   get termMax(): number {
@@ -130,7 +130,7 @@ export class Observer implements ClusterObservations {
 
   status(node: NodeId): NodeStatus | undefined {
     const sample = this.#latest.get(node);
-    if (sample === undefined || this.#options.clock.now() - sample.atNs > FRESH_NS)
+    if (sample === undefined || this.#options.clock.now() - sample.atNs > STATUS_TTL_NS)
       return undefined;
     return sample.status;
   }
@@ -206,32 +206,34 @@ export class Observer implements ClusterObservations {
 
   async refresh(): Promise<void> {
     await Promise.all(this.#options.nodes.map((node) => this.#sample(node)));
-    await this.#askMembers();
+    await this.#refreshMembers();
   }
 
   /**
    * Requests the membership from the leader, if one is known. Any other node may be partitioned and
    * still report removed members.
    */
-  async #askMembers(): Promise<void> {
+  async #refreshMembers(): Promise<void> {
     const { clock, members, record } = this.#options;
     const leader = this.leader();
     if (members === undefined || leader === undefined) return;
-    const told = await members(leader);
+    const reported = await members(leader);
     // Ignore a leader that was deposed meanwhile: its change may never have been committed.
-    if (told === undefined || this.leader() !== leader) return;
-    const [voters, outgoing, learners] = [told.voters, told.outgoing, told.learners].map((some) =>
-      this.#inOrder(some),
-    );
+    if (reported === undefined || this.leader() !== leader) return;
+    const [voters, outgoing, learners] = [
+      reported.voters,
+      reported.outgoing,
+      reported.learners,
+    ].map((some) => this.#sortNodes(some));
     const names = { voters: voters ?? [], outgoing: outgoing ?? [], learners: learners ?? [] };
     const { isCommitted: _, ...before } = this.#members ?? {};
-    this.#members = { ...names, isCommitted: told.isCommitted ?? true };
+    this.#members = { ...names, isCommitted: reported.isCommitted ?? true };
     this.#voters = names.voters;
     if (JSON.stringify(names) === JSON.stringify(before)) return;
     record({ time: clock.now(), type: 'members', node: leader, ...names });
   }
 
-  #inOrder(some: readonly NodeId[]): readonly NodeId[] {
+  #sortNodes(some: readonly NodeId[]): readonly NodeId[] {
     return this.#options.nodes.filter((node) => some.includes(node));
   }
 
@@ -262,17 +264,17 @@ export class Observer implements ClusterObservations {
 
   async #sample(node: NodeId): Promise<void> {
     const { clock, probe, record } = this.#options;
-    const askedNs = clock.now();
-    const answer = await probe(node, PROBE_TIMEOUT_NS);
-    const isFailure = answer !== undefined && 'failure' in answer;
-    const status = isFailure ? undefined : answer;
-    const failure = isFailure ? answer.failure : undefined;
+    const probedNs = clock.now();
+    const response = await probe(node, PROBE_TIMEOUT_NS);
+    const isFailure = response !== undefined && 'failure' in response;
+    const status = isFailure ? undefined : response;
+    const failure = isFailure ? response.failure : undefined;
     const time = clock.now();
     const latest = this.#latest.get(node);
     const before = latest?.status;
     // Two probes of a node may overlap. An older response must not replace a newer one.
-    if (latest === undefined || latest.askedNs <= askedNs) {
-      this.#latest.set(node, { askedNs, atNs: time, status, failure });
+    if (latest === undefined || latest.probedNs <= probedNs) {
+      this.#latest.set(node, { probedNs, atNs: time, status, failure });
     }
     if (status === undefined) {
       const error = failure === undefined ? {} : { error: failure };
@@ -280,8 +282,8 @@ export class Observer implements ClusterObservations {
       return;
     }
     const { role, term, leader, commitIndex, lastApplied, pid } = status;
-    const isTold = role !== undefined && term !== undefined;
-    if (isTold && (before?.role !== role || before.term !== term)) {
+    const hasRoleAndTerm = role !== undefined && term !== undefined;
+    if (hasRoleAndTerm && (before?.role !== role || before.term !== term)) {
       this.#addTransition({ atNs: time, node, term, role });
     }
     if (status.id !== undefined) this.#nodesById.set(status.id, node);

@@ -26,7 +26,7 @@ export interface RunProgress {
   readonly judgedNs?: number;
 }
 
-export interface ProgressParts {
+export interface ProgressOptions {
   readonly clock: Clock;
   readonly beganNs: number;
   readonly totalNs: number;
@@ -37,13 +37,13 @@ export interface ProgressParts {
 }
 
 export class ProgressMeter {
-  readonly #parts: ProgressParts;
+  readonly #options: ProgressOptions;
   readonly #interval = new LatencyHistogram();
   #intervalBeganNs: number;
 
-  constructor(parts: ProgressParts) {
-    this.#parts = parts;
-    this.#intervalBeganNs = parts.beganNs;
+  constructor(options: ProgressOptions) {
+    this.#options = options;
+    this.#intervalBeganNs = options.beganNs;
   }
 
   record({ completion, intendedNs, completedNs }: FinishedOperation): void {
@@ -52,7 +52,7 @@ export class ProgressMeter {
 
   /** Returns the progress of this interval and starts the next one. */
   take(): RunProgress {
-    const { clock, beganNs, totalNs, counts, phase, activeFault, observer } = this.#parts;
+    const { clock, beganNs, totalNs, counts, phase, activeFault, observer } = this.#options;
     const nowNs = clock.now();
     const seconds = (nowNs - this.#intervalBeganNs) / 1e9;
     const progress: RunProgress = {

@@ -8,7 +8,7 @@ import { nodeId } from '../contracts/names.ts';
 import { LineWriter } from '../results/line-writer.ts';
 import { type FinishedOperation, HistoryRecorder } from './recorder.ts';
 
-function recorderOnLines() {
+function setUpRecorder() {
   const lines: string[] = [];
   const finished: FinishedOperation[] = [];
   let now = 0;
@@ -25,7 +25,7 @@ function recorderOnLines() {
 const node = nodeId('n2');
 
 test('the history has one line for the invocation of an operation and one for its completion', () => {
-  const { recorder, lines, finished } = recorderOnLines();
+  const { recorder, lines, finished } = setUpRecorder();
   const invocation = { f: 'cas', key: 'k17', value: [3, 4] };
   const started = recorder.invoke({ process: 3, node, invocation, intendedNs: 5 });
   const served = { servedBy: 'n1', term: 7, appliedIndex: 912 };
@@ -40,7 +40,7 @@ test('the history has one line for the invocation of an operation and one for it
 });
 
 test('an invocation that starts on time is recorded without an intended time', () => {
-  const { recorder, lines } = recorderOnLines();
+  const { recorder, lines } = setUpRecorder();
   const invocation = { f: 'read', key: 'k', value: null };
   const started = [undefined, 20].map((intendedNs) =>
     recorder.invoke({ process: 3, node, invocation, intendedNs }),
@@ -53,7 +53,7 @@ test('an invocation that starts on time is recorded without an intended time', (
 });
 
 test('a failed or unknown operation is recorded with the requested value and the error', () => {
-  const { recorder, events } = recorderOnLines();
+  const { recorder, events } = setUpRecorder();
   const invocation = { f: 'write', value: 9 };
   for (const type of ['fail', 'info'] as const) {
     const started = recorder.invoke({ process: 1, node, invocation, intendedNs: 0 });
@@ -67,7 +67,7 @@ test('a failed or unknown operation is recorded with the requested value and the
 });
 
 test('nemesis events are recorded in order between the operations', () => {
-  const { recorder, events } = recorderOnLines();
+  const { recorder, events } = setUpRecorder();
   const started = recorder.invoke({ process: 0, node, invocation: read('k'), intendedNs: 0 });
   const time = recorder.nemesis('kill', { phase: 'start', fault: 0 });
   recorder.complete(started, { type: 'ok', value: null });
@@ -90,7 +90,7 @@ function read(key: string) {
 test('arbitrary strings and values survive the round trip through a history line', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.jsonValue(), (text, value) => {
-      const { recorder, lines, events } = recorderOnLines();
+      const { recorder, lines, events } = setUpRecorder();
       const json = value as Json;
       const started = recorder.invoke({
         process: 0,
@@ -122,7 +122,7 @@ test('a history that is truncated within a line still has all earlier lines inta
     }
   }
   appendFileSync(path, '{"index":1000,"time":1,"ty');
-  const whole = readFileSync(path, 'utf8').split('\n').slice(0, -1);
-  const indexes = whole.map((line) => (JSON.parse(line) as HistoryEvent).index);
+  const completeLines = readFileSync(path, 'utf8').split('\n').slice(0, -1);
+  const indexes = completeLines.map((line) => (JSON.parse(line) as HistoryEvent).index);
   expect(indexes).toEqual(Array.from({ length: 1_000 }, (_, i) => i));
 });

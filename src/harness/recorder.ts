@@ -29,15 +29,15 @@ export class HistoryRecorder implements OperationRecorder {
   readonly #onFinished: (operation: FinishedOperation) => void;
   #index = 0;
 
-  constructor(parts: {
+  constructor(options: {
     readonly clock: Clock;
     readonly sink: LineSink;
     /** Called after each completion is written, to update statistics, evidence and progress. */
     readonly onFinished: (operation: FinishedOperation) => void;
   }) {
-    this.#clock = parts.clock;
-    this.#sink = parts.sink;
-    this.#onFinished = parts.onFinished;
+    this.#clock = options.clock;
+    this.#sink = options.sink;
+    this.#onFinished = options.onFinished;
   }
 
   /** The number of events recorded so far. */

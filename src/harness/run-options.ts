@@ -95,7 +95,7 @@ export interface RunOptions {
    * A task that runs alongside the clients once the cluster has settled. The clients stop when it
    * resolves, instead of after `durationNs`. The task should end when the signal aborts.
    */
-  readonly beside?: ((cluster: Cluster, signal: AbortSignal) => Promise<void>) | undefined;
+  readonly concurrentTask?: ((cluster: Cluster, signal: AbortSignal) => Promise<void>) | undefined;
   /**
    * If true, an open loop starts operations in pairs until two have overlapped on a key. Otherwise
    * a store that responds before the next operation starts passes the overlap gate only by chance.
@@ -151,7 +151,7 @@ export interface RunResult {
    */
   readonly gateFailures: readonly GateFailure[];
   /** The names of the gates that passed. */
-  readonly gatesKept: readonly string[];
+  readonly passedGates: readonly string[];
   /** The nodes that exited unexpectedly. An exit with a `finding` is a crash of the store. */
   readonly unexpectedExits: readonly NodeExit[];
   /** Whether every node responded and a leader was known after the last heal. */

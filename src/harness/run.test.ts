@@ -37,13 +37,13 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(results, { recursive: true, force: true }));
 
-function scene(change: Partial<RunOptions> = {}, words = 'partition,kill', seconds = 5) {
+function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', seconds = 5) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   store.latencyNs = SECOND / 40;
   const abort = new AbortController();
   const plan = planFaults({
-    words,
+    specs,
     nemeses,
     capabilities: new Set(['processes', 'links'] as const),
     nodes: 5,
@@ -81,26 +81,27 @@ const history = (): HistoryEvent[] => lines<HistoryEvent>(paths.history);
 const clusterLog = (): ClusterEvent[] => lines<ClusterEvent>(paths.cluster);
 
 /** Checks that the cluster is stopped, every fault healed and every client closed. */
-function expectTidy(store: FakeStore): void {
+function expectCleanedUp(store: FakeStore): void {
   expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
 }
 
 describe('a run on nodes with different roles', () => {
   const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 100 };
-  const askedNodes = () => history().flatMap(({ type, node }) => (type === 'invoke' ? [node] : []));
+  const invokedNodes = () =>
+    history().flatMap(({ type, node }) => (type === 'invoke' ? [node] : []));
 
   test('sends clients only to roles that serve clients, but injects faults on all roles', async () => {
     const roles = [{ name: 'pd', nodes: 4, servesClients: false }, { name: 'kv' }];
-    const { goWith } = scene({ load }, 'partition:leader,kill:leader,pause:leader');
+    const { goWith } = setUp({ load }, 'partition:leader,kill:leader,pause:leader');
     const { faults, gateFailures } = await goWith({ roles });
-    expect(new Set(askedNodes())).toEqual(new Set(['n5']));
+    expect(new Set(invokedNodes())).toEqual(new Set(['n5']));
     expect(faults[0]).toMatchObject({ victims: ['n1'], roles: { n1: { name: 'pd' } } });
     expect(gateFailures).toEqual([]);
   });
 
   test('sends final reads only to the leader if followers cannot serve them', async () => {
-    await scene({ load }, 'none').goWith({ needsLeader: () => true });
-    expect(askedNodes().slice(-8)).toEqual(Array(8).fill('n1'));
+    await setUp({ load }, 'none').goWith({ needsLeader: () => true });
+    expect(invokedNodes().slice(-8)).toEqual(Array(8).fill('n1'));
   });
 
   test.each([true, false])(
@@ -110,7 +111,7 @@ describe('a run on nodes with different roles', () => {
         invoke: async ({ value }) => ({ type: 'ok', value }),
         [Symbol.asyncDispose]: async () => {},
       });
-      const { gateFailures } = await scene({ load }, 'partition:one').goWith({
+      const { gateFailures } = await setUp({ load }, 'partition:one').goWith({
         connect,
         answersAlone,
       });
@@ -121,7 +122,7 @@ describe('a run on nodes with different roles', () => {
 
 describe('a run', () => {
   test('measures read staleness if the workload writes version numbers', async () => {
-    const { go } = scene({ workload: staleness }, 'kill');
+    const { go } = setUp({ workload: staleness }, 'kill');
     const { statistics, gateFailures } = await go();
     expect(gateFailures).toEqual([]);
     const [all, ...nodes] = statistics?.staleness ?? [];
@@ -133,7 +134,7 @@ describe('a run', () => {
   });
 
   test('injects the planned faults, collects their evidence, heals them and performs final reads', async () => {
-    const { store, plan, go } = scene();
+    const { store, plan, go } = setUp();
     const result = await go();
     expect(result).toMatchObject({
       interrupted: false,
@@ -162,11 +163,11 @@ describe('a run', () => {
         connections: 0,
       })),
     );
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('writes an ordered history with at most one open operation per process', async () => {
-    await scene().go();
+    await setUp().go();
     const events = history();
     expect(events.map(({ index }) => index)).toEqual(events.map((_, i) => i));
     expect(events.every(({ time }, i) => time >= (events[i - 1]?.time ?? 0))).toBe(true);
@@ -189,7 +190,7 @@ describe('a run', () => {
   });
 
   test('performs final reads on every node with new process ids and excludes them from the statistics', async () => {
-    const { store, go } = scene();
+    const { store, go } = setUp();
     const result = await go();
     const events = history();
     const endNs = result.statistics?.endNs ?? NaN;
@@ -207,7 +208,7 @@ describe('a run', () => {
   });
 
   test('saves statistics, fault records and node samples in its directory', async () => {
-    const result = await scene().go();
+    const result = await setUp().go();
     const stats = JSON.parse(readFileSync(paths.stats, 'utf8')) as StatsFile;
     expect(stats).toEqual({ ...result.statistics, load: result.load });
     expect(stats.unavailability.durationNs).toBeGreaterThan(0);
@@ -222,7 +223,7 @@ describe('a run', () => {
 
   test('reports throughput, latency, active fault, leader and term as progress', async () => {
     const seen: RunProgress[] = [];
-    await scene({ onProgress: (progress) => void seen.push(progress) }, 'partition:one').go();
+    await setUp({ onProgress: (progress) => void seen.push(progress) }, 'partition:one').go();
     expect(seen.length).toBeGreaterThanOrEqual(9);
     expect(seen[0]).toMatchObject({ totalNs: DURATION_NS, leader: 'n1', term: 1 });
     expect(seen[0]?.okPerSecond).toBeGreaterThan(0);
@@ -236,24 +237,24 @@ describe('a run', () => {
   });
 
   test('writes an identical history for the same seed on a simulated cluster', async () => {
-    await scene().go();
+    await setUp().go();
     const first = readFileSync(paths.history, 'utf8');
     rmSync(paths.history);
-    await scene().go();
+    await setUp().go();
     expect(readFileSync(paths.history, 'utf8')).toBe(first);
   });
 
   test('starts operations at the requested rate, regardless of the number of clients', async () => {
     const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 150 };
-    const { statistics } = await scene({ load }, 'none').go();
+    const { statistics } = await setUp({ load }, 'none').go();
     expect(statistics?.okPerSecond).toBeCloseTo(150, 0);
   });
 
   test('stops its clients when the concurrent task finishes, regardless of the duration', async () => {
-    const { clock, go, store } = scene({
+    const { clock, go, store } = setUp({
       plan: [],
       durationNs: 3600 * SECOND,
-      beside: async (cluster) => {
+      concurrentTask: async (cluster) => {
         expect(cluster.nodes).toHaveLength(5);
         await clock.sleep(7 * SECOND);
       },
@@ -262,11 +263,11 @@ describe('a run', () => {
     const { startNs = 0, endNs = 0 } = statistics ?? {};
     expect(Math.round((endNs - startNs) / SECOND)).toBe(7);
     expect({ interrupted, gateFailures }).toEqual({ interrupted: false, gateFailures: [] });
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('lasts as long as requested when it has no faults', async () => {
-    const { go } = scene({}, 'none');
+    const { go } = setUp({}, 'none');
     const { statistics, faults } = await go();
     expect(faults).toEqual([]);
     expect((statistics?.endNs ?? 0) - (statistics?.startNs ?? 0)).toBeGreaterThanOrEqual(
@@ -277,7 +278,7 @@ describe('a run', () => {
 
 describe('the statistics of a run', () => {
   test('count a fault from its injection to the end of its heal', async () => {
-    const { statistics, faults } = await scene().go();
+    const { statistics, faults } = await setUp().go();
     expect(statistics?.faultStretches.map(({ fault, name }) => ({ fault, name }))).toEqual(
       faults.map(({ fault, kind, shape }) => ({ fault, name: `${kind}:${shape}` })),
     );
@@ -296,20 +297,25 @@ describe('the statistics of a run', () => {
     expect(window?.fault?.name).toMatch(/^(kill|partition):/);
   });
 
-  const asked = ['ok > 10%', 'p99(read, steady) < 1s', 'p50(write) < 1us', 'unavailable < 1us'];
-  const thresholds = asked.map((text) => {
+  const conditions = [
+    'ok > 10%',
+    'p99(read, steady) < 1s',
+    'p50(write) < 1us',
+    'unavailable < 1us',
+  ];
+  const thresholds = conditions.map((text) => {
     const parsed = parseThreshold(text, register.functions);
     if (!parsed.ok) throw new Error(parsed.problem.expected);
     return parsed.threshold;
   });
 
   test('include the measured value of every threshold, passed or failed', async () => {
-    const { statistics } = await scene({ thresholds }).go();
+    const { statistics } = await setUp({ thresholds }).go();
     expect(statistics?.thresholds.map(({ text, kept }) => [text, kept])).toEqual([
-      [asked[0], true],
-      [asked[1], true],
-      [asked[2], false],
-      [asked[3], false],
+      [conditions[0], true],
+      [conditions[1], true],
+      [conditions[2], false],
+      [conditions[3], false],
     ]);
     expect(statistics?.thresholds.every(({ value }) => value !== null)).toBe(true);
     const stats = JSON.parse(readFileSync(paths.stats, 'utf8')) as StatsFile;
@@ -317,11 +323,11 @@ describe('the statistics of a run', () => {
   });
 
   test('include no thresholds when the run was interrupted or failed', async () => {
-    const { clock, abort, go } = scene({ thresholds });
+    const { clock, abort, go } = setUp({ thresholds });
     void clock.sleep(5 * SECOND).then(() => abort.abort());
     const { interrupted, statistics } = await go();
     expect([interrupted, statistics?.thresholds]).toEqual([true, []]);
-    const failing = scene({ thresholds });
+    const failing = setUp({ thresholds });
     void failing.clock.sleep(5 * SECOND).then(() => (failing.store.bug = new Error('a bug')));
     await expect(failing.go()).rejects.toThrow('a bug');
     const stats = JSON.parse(readFileSync(paths.stats, 'utf8')) as StatsFile;
@@ -332,18 +338,18 @@ describe('the statistics of a run', () => {
 
 describe('the sanity gates of a run', () => {
   test('name the fault and the evidence that is missing', async () => {
-    const { store, go } = scene({}, 'partition:leader-minority');
-    store.electsNobody = true;
+    const { store, go } = setUp({}, 'partition:leader-minority');
+    store.blocksElections = true;
     const { gateFailures } = await go();
     expect(gateFailures.map(({ gate }) => gate)).toContain('fault-1-election');
     expect(clusterLog().filter(({ type }) => type === 'gate').length).toBe(gateFailures.length);
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('fail if several clients never overlapped on a key', async () => {
     const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 10 };
     const gates = async (change: Partial<typeof load>): Promise<readonly string[]> => {
-      const { gateFailures } = await scene({ load: { ...load, ...change } }, 'none').go();
+      const { gateFailures } = await setUp({ load: { ...load, ...change } }, 'none').go();
       return gateFailures.map(({ gate }) => gate);
     };
     expect(await gates({})).toEqual(['overlap']);
@@ -352,12 +358,12 @@ describe('the sanity gates of a run', () => {
 
   test('pass with non-unique values, although reads cannot be attributed to a writer', async () => {
     const load = { concurrency: 10, keyOps: 200, values: 2, ratePerSecond: undefined };
-    expect((await scene({ load }, 'none').go()).gateFailures).toEqual([]);
+    expect((await setUp({ load }, 'none').go()).gateFailures).toEqual([]);
   });
 
   test('pass if only repeated leader faults were skipped for lack of time', async () => {
     const durationNs = 120 * SECOND;
-    const { go } = scene({ durationNs, limits: { extensionNs: 0 } }, 'partition:leader', 2);
+    const { go } = setUp({ durationNs, limits: { extensionNs: 0 } }, 'partition:leader', 2);
     const { gateFailures, faults } = await go();
     expect(faults.filter(({ outcome }) => outcome === 'skipped').length).toBeGreaterThan(0);
     expect(gateFailures).toEqual([]);
@@ -365,8 +371,8 @@ describe('the sanity gates of a run', () => {
 
   test.each(['partition:one', 'partition:halves', 'partition'])(
     'fail if the fault %s reports success but cuts no links',
-    async (words) => {
-      const { store, plan, go } = scene({ up: async () => ({ ...store.cluster(), links }) }, words);
+    async (specs) => {
+      const { store, plan, go } = setUp({ up: async () => ({ ...store.cluster(), links }) }, specs);
       const cut = async (): Promise<AsyncDisposable> => ({
         [Symbol.asyncDispose]: async () => undefined,
       });
@@ -380,7 +386,7 @@ describe('the sanity gates of a run', () => {
   );
 
   test('fail when there were too few operations', async () => {
-    const { gateFailures } = await scene({ okMin: 1_000_000 }, 'none').go();
+    const { gateFailures } = await setUp({ okMin: 1_000_000 }, 'none').go();
     expect(gateFailures.map(({ gate }) => gate)).toEqual([
       'enough-read',
       'enough-write',
@@ -394,7 +400,7 @@ describe('errors during a run', () => {
     'after an error at the beginning of %s, faults heal, the cluster stops and data is saved',
     async (stage) => {
       const bug = new Error(`thrown in ${stage}`);
-      const { store, go } = scene({
+      const { store, go } = setUp({
         onStage: (entered) => {
           if (entered === stage) throw bug;
         },
@@ -411,12 +417,12 @@ describe('errors during a run', () => {
   );
 
   test('when a client throws during a fault, the fault heals and the operation stays open', async () => {
-    const { store, clock, plan, go } = scene();
+    const { store, clock, plan, go } = setUp();
     const first = plan[0];
     const inFault = (first?.atNs ?? 0) + (first?.durationNs ?? 0) / 2;
     void clock.sleep(inFault).then(() => (store.bug = new TypeError('a bug in Gong')));
     await expect(go()).rejects.toThrow('a bug in Gong');
-    expectTidy(store);
+    expectCleanedUp(store);
     const counts = Map.groupBy(history(), ({ type, process }) =>
       process === 'nemesis' ? 'nemesis' : type === 'invoke' ? 'invoke' : 'completion',
     );
@@ -429,9 +435,9 @@ describe('errors during a run', () => {
   test.each(['history', 'cluster'] as const)(
     'a failed write to the %s file ends the run with GONG-E041',
     async (file) => {
-      const { store, go } = scene({ paths: { ...paths, [file]: '/dev/full' } });
+      const { store, go } = setUp({ paths: { ...paths, [file]: '/dev/full' } });
       await expect(go()).rejects.toMatchObject({ kind: 'infrastructure', code: 'GONG-E041' });
-      expectTidy(store);
+      expectCleanedUp(store);
     },
   );
 
@@ -447,7 +453,7 @@ describe('errors during a run', () => {
           wasUp = !store.isDisposed;
         },
       };
-      const { store, go } = scene({
+      const { store, go } = setUp({
         nemeses: new Map([...nemeses, ['spy', spy]]),
         onStage: (entered) => {
           if (entered === failing) throw new Error('thrown');
@@ -466,19 +472,19 @@ describe('errors during a run', () => {
       ...partition,
       healAll: () => Promise.reject(new Error('no such link')),
     };
-    const { store, go } = scene({ nemeses: new Map([['broken', broken], ...nemeses]) });
+    const { store, go } = setUp({ nemeses: new Map([['broken', broken], ...nemeses]) });
     await expect(go()).rejects.toMatchObject({
       kind: 'infrastructure',
       code: 'GONG-E128',
       why: 'partition: no such link',
     });
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('if links can be neither inspected nor healed, the run reports the first error', async () => {
     const gone = (what: string) =>
       new UserError({ kind: 'infrastructure', code: 'GONG-E036', what, why: 'w', fix: 'f' });
-    const { store, go } = scene(
+    const { store, go } = setUp(
       {
         up: async () => ({
           ...store.cluster(),
@@ -501,11 +507,11 @@ describe('errors during a run', () => {
       'partition:one',
     );
     await expect(go()).rejects.toMatchObject({ code: 'GONG-E036', message: 'nobody answers' });
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('all cuts are healed before the cluster stops, even if no nemesis made them', async () => {
-    const { store, go } = scene({
+    const { store, go } = setUp({
       onStage: async (stage) => {
         if (stage !== 'settle') return;
         await store.links.cut([{ from: nodeId('n1'), to: nodeId('n2') }]);
@@ -513,18 +519,18 @@ describe('errors during a run', () => {
       },
     });
     await expect(go()).rejects.toThrow('thrown');
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('an error while the cluster starts fails the run', async () => {
-    const { go } = scene({ up: () => Promise.reject(new Error('no ports')) });
+    const { go } = setUp({ up: () => Promise.reject(new Error('no ports')) });
     await expect(go()).rejects.toThrow('no ports');
   });
 
   test('a cluster that does not support the planned faults is rejected before the workload starts', async () => {
-    const { store } = scene();
+    const { store } = setUp();
     const { links: _links, ...cluster } = store.cluster();
-    const { go } = scene({ up: async () => cluster });
+    const { go } = setUp({ up: async () => cluster });
     await expect(go()).rejects.toMatchObject({ kind: 'usage', code: 'GONG-E024' });
     expect(store.isDisposed).toBe(true);
   });
@@ -532,8 +538,8 @@ describe('errors during a run', () => {
 
 describe('a cluster that does not settle', () => {
   test('fails the run with an error that lists the responding nodes and the log to read', async () => {
-    const { store, go } = scene();
-    store.mute.add(nodeId('n3'));
+    const { store, go } = setUp();
+    store.unresponsive.add(nodeId('n3'));
     await expect(go()).rejects.toMatchObject({
       kind: 'infrastructure',
       code: 'GONG-E033',
@@ -541,13 +547,13 @@ describe('a cluster that does not settle', () => {
       why: expect.stringMatching(/n1 leader in term 1.*n5 follower/),
       log: join(paths.logsDir, 'n3.log'),
     });
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('fails the run immediately if a node has exited', async () => {
-    const { clock, store, go } = scene();
+    const { clock, store, go } = setUp();
     void clock.sleep(SECOND / 10).then(() => store.crash(nodeId('n2')));
-    store.mute.add(nodeId('n2'));
+    store.unresponsive.add(nodeId('n2'));
     mkdirSync(paths.logsDir, { recursive: true });
     writeFileSync(join(paths.logsDir, 'n2.log'), 'no such disk\n\u001B[31mgood bye\u001B[0m\n');
     await expect(go()).rejects.toMatchObject({
@@ -561,7 +567,7 @@ describe('a cluster that does not settle', () => {
 });
 
 test('a node that crashes during a run with kill faults is restarted and reported', async () => {
-  const { clock, store, go } = scene({}, 'kill:one');
+  const { clock, store, go } = setUp({}, 'kill:one');
   void clock.sleep(18 * SECOND).then(() => store.crash(nodeId('n4')));
   const result = await go();
   expect(result.unexpectedExits).toMatchObject([{ node: 'n4', code: 1 }]);
@@ -572,7 +578,7 @@ test('a node that crashes during a run with kill faults is restarted and reporte
 });
 
 test('a node that crashes during a run without kill faults stays down', async () => {
-  const { clock, store, go } = scene({}, 'none');
+  const { clock, store, go } = setUp({}, 'none');
   void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n4')));
   const result = await go();
   expect(result.unexpectedExits).toMatchObject([{ node: 'n4', code: 1 }]);
@@ -584,13 +590,13 @@ describe('a node that exits unexpectedly', () => {
   const CRASH = { finding: 'node-crashed' };
 
   test('counts as crashed even with exit code 0, and its last log lines are recorded', async () => {
-    const { clock, store, go } = scene({}, 'none');
+    const { clock, store, go } = setUp({}, 'none');
     const lastLines = ['panic: no such page'];
     void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n4'), { code: 0, lastLines }));
     const result = await go();
-    const told = clusterLog().filter(({ type }) => type === 'unexpected-exit');
+    const logged = clusterLog().filter(({ type }) => type === 'unexpected-exit');
     expect(result.unexpectedExits).toMatchObject([{ node: 'n4', code: 0, lastLines, ...CRASH }]);
-    expect(told).toMatchObject([{ node: 'n4', code: 0, signal: null, lastLines, ...CRASH }]);
+    expect(logged).toMatchObject([{ node: 'n4', code: 0, signal: null, lastLines, ...CRASH }]);
     // The other nodes continued to serve requests.
     const last = history().findLast(({ type, process }) => type === 'ok' && process !== 'nemesis');
     expect(last?.time).toBeGreaterThan(DURATION_NS);
@@ -599,17 +605,17 @@ describe('a node that exits unexpectedly', () => {
   test.each<HarnessStage>(['heal', 'final-reads', 'down'])(
     'counts as crashed even at the beginning of %s',
     async (stage) => {
-      const parts = scene({
+      const fixture = setUp({
         onStage: (entered) => {
-          if (entered === stage) parts.store.crash(nodeId('n2'));
+          if (entered === stage) fixture.store.crash(nodeId('n2'));
         },
       });
-      expect((await parts.go()).unexpectedExits).toMatchObject([{ node: 'n2', ...CRASH }]);
+      expect((await fixture.go()).unexpectedExits).toMatchObject([{ node: 'n2', ...CRASH }]);
     },
   );
 
   test('counts as crashed while another node is killed and restarted', async () => {
-    const { store, go } = scene({}, 'kill:one');
+    const { store, go } = setUp({}, 'kill:one');
     const start = store.processes.start.bind(store.processes);
     const crashed: string[] = [];
     store.processes.start = async (node) => {
@@ -626,7 +632,7 @@ describe('a node that exits unexpectedly', () => {
   });
 
   test('counts as crashed each time, if it exits after every restart', async () => {
-    const { clock, store, go } = scene({}, 'kill:all');
+    const { clock, store, go } = setUp({}, 'kill:all');
     const n3 = nodeId('n3');
     const start = store.processes.start.bind(store.processes);
     let starts = 0;
@@ -648,7 +654,7 @@ describe('a node that exits unexpectedly', () => {
     ['a fault explains the exit', { explainedBy: 'exec:./cut.sh' }],
     ['its exit code and signal are unknown', { code: null }],
   ])('does not count as crashed when %s', async (_, how) => {
-    const { clock, store, go } = scene({}, 'none');
+    const { clock, store, go } = setUp({}, 'none');
     void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n4'), how));
     const [exit, ...more] = (await go()).unexpectedExits;
     expect([exit?.node, exit?.finding, more]).toEqual(['n4', undefined, []]);
@@ -656,8 +662,8 @@ describe('a node that exits unexpectedly', () => {
 
   test('does not count as crashed if it never responded to a probe', async () => {
     const exits: NodeExit[] = [];
-    const { clock, store, go } = scene({ onNodeExit: (exit) => exits.push(exit) });
-    store.mute.add(nodeId('n2'));
+    const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
+    store.unresponsive.add(nodeId('n2'));
     void clock.sleep(SECOND / 10).then(() => store.crash(nodeId('n2')));
     await expect(go()).rejects.toMatchObject({ code: 'GONG-E033' });
     expect(exits.map(({ node, finding }) => [node, finding])).toEqual([['n2', undefined]]);
@@ -665,8 +671,8 @@ describe('a node that exits unexpectedly', () => {
 
   test('counts as crashed if it had responded, even if other nodes never did', async () => {
     const exits: NodeExit[] = [];
-    const { clock, store, go } = scene({ onNodeExit: (exit) => exits.push(exit) });
-    store.mute.add(nodeId('n2'));
+    const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
+    store.unresponsive.add(nodeId('n2'));
     void clock.sleep(SECOND).then(() => store.crash(nodeId('n1')));
     await expect(go()).rejects.toMatchObject({ code: 'GONG-E033' });
     expect(exits).toMatchObject([{ node: 'n1', ...CRASH }]);
@@ -678,7 +684,7 @@ describe('an interrupted run', () => {
     'stops the cluster and saves its data if the interruption comes at the start of the stage %s',
     async (stage) => {
       const abort = new AbortController();
-      const { store, go } = scene({
+      const { store, go } = setUp({
         signal: abort.signal,
         onStage: (entered) => {
           if (entered === stage) abort.abort();
@@ -695,7 +701,7 @@ describe('an interrupted run', () => {
   );
 
   test('heals the active fault immediately', async () => {
-    const { clock, store, plan, abort, go } = scene();
+    const { clock, store, plan, abort, go } = setUp();
     const inFault = (plan[0]?.atNs ?? 0) + 0.3 * SECOND;
     void clock.sleep(inFault).then(() => {
       expect(store.cuts + store.down.length).toBe(1);
@@ -705,11 +711,11 @@ describe('an interrupted run', () => {
     expect(result.interrupted).toBe(true);
     expect(result.faults.map(({ outcome }) => outcome)).toEqual(['injected', 'skipped', 'skipped']);
     expect(result.statistics?.operations.ok).toBeGreaterThan(100);
-    expectTidy(store);
+    expectCleanedUp(store);
   });
 
   test('ends without an error if interrupted while the cluster starts', async () => {
-    const { abort, go } = scene({
+    const { abort, go } = setUp({
       up: async (signal) => {
         abort.abort();
         expect(signal.aborted).toBe(true);

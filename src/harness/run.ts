@@ -1,24 +1,24 @@
-import { type Capability, type Cluster, isCapableOf } from '../contracts/cluster.ts';
+import { type Capability, type Cluster, hasCapability } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
-import { assignRoles, withClients } from '../lib/roles.ts';
+import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { ClusterEvent, EarlyEnd, GateFailure } from '../results/cluster-log.ts';
 import { describePlantedBug, PLANTED_BUG } from '../results/planted-bug.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
-import { writeJson } from '../results/whole-file.ts';
-import { stalenessOfRun } from '../analysis/staleness/files/run-staleness.ts';
+import { writeJson } from '../results/atomic-file.ts';
+import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { ClientStage } from './client-stage.ts';
 import { EarlyEndWatch } from './early-end.ts';
 import { FinishedKeys } from './finished-keys.ts';
 import { checkGates } from './gates/gates.ts';
-import { gatesKept } from './gates/asked.ts';
-import { askEveryNode, type FinalAnswers } from './interpreter/final-reads.ts';
+import { listPassedGates } from './gates/applicable.ts';
+import { readFromEveryNode, type FinalReadResult } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
 import { LossCheck } from './loss-check.ts';
 import { NodeExits } from './node-exits.ts';
@@ -33,7 +33,7 @@ import {
   type RunResult,
   type HarnessStage,
 } from './run-options.ts';
-import { notSettled } from './settle.ts';
+import { notSettledError } from './settle.ts';
 import { evaluateThreshold } from './threshold-result.ts';
 import { usageError } from '../lib/failure-message.ts';
 
@@ -113,8 +113,8 @@ class RunSession {
     const { signal } = this.#options;
     const { generator } = this.#keys;
     let settledAgain = false;
-    let finalAnswers: readonly FinalAnswers[] = [];
-    this.#notePlantedBug();
+    let finalAnswers: readonly FinalReadResult[] = [];
+    this.#recordPlantedBug();
     const cluster = await this.#up();
     if (cluster !== undefined) {
       const observer = this.#observe(cluster);
@@ -129,12 +129,12 @@ class RunSession {
     const faults = this.#clients?.faults() ?? [];
     const input = this.#clients?.gateInput();
     // Gates are skipped after an interruption, and after a violation, which takes precedence.
-    const isAsked = input !== undefined && !signal.aborted && !this.#isViolated;
+    const isSelected = input !== undefined && !signal.aborted && !this.#isViolated;
     const isDiskSpent = this.#early.end?.type === 'disk';
-    const gateFailures = isAsked ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
-    const kept = isAsked ? gatesKept({ ...input, finalAnswers }, gateFailures) : [];
-    const staleness = isAsked ? await this.#staleness() : undefined;
-    const statistics = this.#statistics({ isWhole: isAsked, staleness });
+    const gateFailures = isSelected ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
+    const passedGates = isSelected ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
+    const staleness = isSelected ? await this.#staleness() : undefined;
+    const statistics = this.#statistics({ isComplete: isSelected, staleness });
     await this.#save(gateFailures, statistics);
     return {
       interrupted: signal.aborted,
@@ -144,7 +144,7 @@ class RunSession {
       events: this.#recorder.events,
       faults,
       gateFailures,
-      gatesKept: kept,
+      passedGates: passedGates,
       unexpectedExits: this.#exits.all,
       settledAgain,
       silentNodes: finalAnswers.filter(({ ok, reads }) => ok < reads).map(({ node }) => node),
@@ -159,24 +159,24 @@ class RunSession {
     const first = firstError(error);
     this.#fail(first);
     const text = first instanceof Error ? (first.stack ?? first.message) : String(first);
-    if (error instanceof SuppressedError) this.#noteQuietly(`cleanup failed: ${error.error}`);
+    if (error instanceof SuppressedError) this.#tryLog(`cleanup failed: ${error.error}`);
     const steps: (() => void | Promise<void>)[] = [
       () => this.#files.log.line(`error: ${text}`),
       () => this.#owned.disposeAsync(),
-      () => this.#save([], this.#statistics({ isWhole: false })),
+      () => this.#save([], this.#statistics({ isComplete: false })),
       () => this.#files[Symbol.dispose](),
     ];
     for (const step of steps) {
       try {
         await step();
       } catch (next) {
-        this.#noteQuietly(`cleanup failed: ${String(next)}`);
+        this.#tryLog(`cleanup failed: ${String(next)}`);
       }
     }
   }
 
   /** Records the planted bug first, so that even the files of an aborted run mention it. */
-  #notePlantedBug(): void {
+  #recordPlantedBug(): void {
     const { plantedBug: name, clock } = this.#options;
     if (name === undefined) return;
     this.#files.log.line(describePlantedBug(name));
@@ -204,7 +204,8 @@ class RunSession {
     this.#owned.defer(() => this.#exits.reportFatalLines(this.#clients?.faults() ?? []));
     for (const { kind } of plan) {
       const requires = nemeses.get(kind)?.requires;
-      if (requires === undefined || !isCapableOf(cluster, requires)) throw cannotDo(kind, requires);
+      if (requires === undefined || !hasCapability(cluster, requires))
+        throw unsupportedFaultError(kind, requires);
     }
     return cluster;
   }
@@ -222,7 +223,7 @@ class RunSession {
       onlyFollowersDial: target.onlyFollowersDial,
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
-      record: (event) => this.#note(event),
+      record: (event) => this.#logEvent(event),
     });
     this.#runInBackground((signal) => observer.run(signal));
     return observer;
@@ -251,7 +252,7 @@ class RunSession {
     if (observer.isSettled() || signal.aborted) return;
     const waitedNs = clock.now() - beganNs;
     const notes = this.#options.target.launchNotes?.() ?? [];
-    throw notSettled({ cluster, observer, paths, waitedNs, exits: this.#exits.all, notes });
+    throw notSettledError({ cluster, observer, paths, waitedNs, exits: this.#exits.all, notes });
   }
 
   async #runClients(cluster: Cluster, observer: Observer, generator: Generator): Promise<void> {
@@ -265,7 +266,7 @@ class RunSession {
       generator,
       recorder: this.#recorder,
       ports: this.#clientPorts(cluster),
-      log: (event) => this.#note(event),
+      log: (event) => this.#logEvent(event),
       stop: AbortSignal.any([this.#stop, this.#early.signal]),
       fail: (error) => this.#fail(error),
     });
@@ -316,11 +317,11 @@ class RunSession {
     if (this.#isHealed) return;
     const { nemeses, plan } = this.#options;
     const onDemand = new Set<Capability>(['processes', 'restarts', 'membership']);
-    const isAsked = ({ kind, requires }: Nemesis): boolean => {
+    const isSelected = ({ kind, requires }: Nemesis): boolean => {
       if (requires === 'membership' && this.#stop.aborted) return false;
       return !onDemand.has(requires) || plan.some((planned) => planned.kind === kind);
     };
-    await healEverything(cluster, [...nemeses.values()].filter(isAsked));
+    await healEverything(cluster, [...nemeses.values()].filter(isSelected));
     this.#isHealed = true;
   }
 
@@ -329,7 +330,7 @@ class RunSession {
     cluster: Cluster,
     observer: Observer,
     generator: Generator,
-  ): Promise<readonly FinalAnswers[]> {
+  ): Promise<readonly FinalReadResult[]> {
     if (this.#isViolated) return [];
     await this.#enter('final-reads');
     // The heal may have changed the membership since the last probe.
@@ -339,15 +340,15 @@ class RunSession {
     const invocations = generator.finalReads();
     const needsLeader = invocations.every(({ f }) => target.needsLeader?.(f, readMode) === true);
     // A follower that gets no final reads must at least respond to probes.
-    const isAsked = (node: NodeId): boolean =>
+    const isSelected = (node: NodeId): boolean =>
       !needsLeader ||
       leader === undefined ||
       node === leader ||
       observer.status(node) === undefined;
-    const nodes = withClients(voters, roles).filter(isAsked);
+    const nodes = selectServingNodes(voters, roles).filter(isSelected);
     this.#losses.beginFinalReads();
     const ended = new AbortController();
-    const answered = askEveryNode({
+    const reading = readFromEveryNode({
       ...this.#clientPorts(cluster),
       nodes,
       invocations,
@@ -355,8 +356,8 @@ class RunSession {
       signal: AbortSignal.any([ended.signal, this.#stop]),
     }).finally(() => ended.abort());
     const limit = clock.sleep(this.#limits.finalReadsNs, ended.signal).then(() => ended.abort());
-    const [answers] = await Promise.all([answered, limit]);
-    await this.#losses.readFurther({
+    const [answers] = await Promise.all([reading, limit]);
+    await this.#losses.performExtraReads({
       ...this.#clientPorts(cluster),
       nodes: answers.filter(({ ok }) => ok > 0).map(({ node }) => node),
       convergeNs: this.#limits.convergeNs,
@@ -394,8 +395,8 @@ class RunSession {
     await this.#options.onStage?.(stage);
   }
 
-  #note(event: ClusterEvent): void {
-    if (event.type === 'status') this.#exits.noteReady(event.node);
+  #logEvent(event: ClusterEvent): void {
+    if (event.type === 'status') this.#exits.markReady(event.node);
     this.#files.cluster.append(event);
     if (event.type === 'inject') {
       const on = event.victims.length === 0 ? '' : ` on ${event.victims.join(', ')}`;
@@ -403,7 +404,7 @@ class RunSession {
     }
   }
 
-  #noteQuietly(text: string): void {
+  #tryLog(text: string): void {
     try {
       this.#files.log.line(text);
     } catch {
@@ -416,19 +417,19 @@ class RunSession {
     const { thresholds = [], paths, workload, readMode } = this.#options;
     if (!thresholds.some(({ metric }) => metric.type === 'staleness')) return undefined;
     this.#files.history.flush();
-    return stalenessOfRun(paths, { model: workload.model, config: { readMode } });
+    return measureRunStaleness(paths, { model: workload.model, config: { readMode } });
   }
 
   /** Thresholds are evaluated only for a complete run. They are meaningless for a partial one. */
   #statistics({
-    isWhole,
+    isComplete,
     staleness,
   }: {
-    readonly isWhole: boolean;
+    readonly isComplete: boolean;
     readonly staleness?: StalenessReport | undefined;
   }): RunStatisticsSnapshot | undefined {
     const snapshot = this.#clients?.snapshot();
-    if (snapshot === undefined || !isWhole) return snapshot;
+    if (snapshot === undefined || !isComplete) return snapshot;
     const { thresholds = [] } = this.#options;
     return {
       ...snapshot,
@@ -456,7 +457,7 @@ class RunSession {
   }
 }
 
-function cannotDo(kind: string, requires: string | undefined): UserError {
+function unsupportedFaultError(kind: string, requires: string | undefined): UserError {
   return usageError({
     code: 'GONG-E024',
     what: `this cluster does not support ${kind} faults`,

@@ -10,7 +10,7 @@ import type { Observer } from './observer.ts';
  * Builds the error GONG-E033 for a cluster that does not settle. It lists the responding nodes and
  * the last log lines of an unresponsive one.
  */
-export function notSettled(parts: {
+export function notSettledError(options: {
   readonly cluster: Cluster;
   readonly observer: Observer;
   readonly paths: RunPaths;
@@ -19,10 +19,10 @@ export function notSettled(parts: {
   /** The target's notes on how it started the nodes. */
   readonly notes: readonly string[];
 }): UserError {
-  const { cluster, observer, paths, waitedNs, exits, notes } = parts;
+  const { cluster, observer, paths, waitedNs, exits, notes } = options;
   const { nodes } = cluster;
   const silent = nodes.filter((node) => observer.status(node) === undefined);
-  const answers = nodes.flatMap((node) => {
+  const responses = nodes.flatMap((node) => {
     const status = observer.status(node);
     if (status === undefined) return [];
     const { role, term } = status;
@@ -32,9 +32,9 @@ export function notSettled(parts: {
     const failure = observer.failure(node);
     return failure === undefined ? [] : [`${node}: ${failure}`];
   });
-  const said =
-    answers.length === 0 ? 'no node responded' : `responding nodes: ${answers.join(', ')}`;
-  const why = [said, ...failures, ...notes].join('; ');
+  const summary =
+    responses.length === 0 ? 'no node responded' : `responding nodes: ${responses.join(', ')}`;
+  const why = [summary, ...failures, ...notes].join('; ');
   const [firstExit] = exits;
   if (firstExit !== undefined) {
     const ends = exits.map(
@@ -45,7 +45,7 @@ export function notSettled(parts: {
       kind: 'infrastructure',
       code: 'GONG-E033',
       what: `nodes exited during startup: ${ends.join(', ')}`,
-      why: why + lastWords(paths, firstExit.node),
+      why: why + formatLogTail(paths, firstExit.node),
       fix: "check the node's log for the cause, and run again",
       log: nodeLogPath(paths, firstExit.node),
     });
@@ -61,7 +61,7 @@ export function notSettled(parts: {
       silent.length > 0
         ? `${silent.join(', ')} did not respond within ${formatDuration(waitedNs)}`
         : `the nodes did not agree on a leader within ${formatDuration(waitedNs)}`,
-    why: hasLog && suspect !== undefined ? why + lastWords(paths, suspect) : why,
+    why: hasLog && suspect !== undefined ? why + formatLogTail(paths, suspect) : why,
     fix: hasLog
       ? "check the node's log, and run again when the machine is less busy"
       : "check that the node is running and reachable, and that the target's probe sends the right request",
@@ -70,7 +70,7 @@ export function notSettled(parts: {
 }
 
 /** Formats the last lines of a node's log, indented to fit below the error's reason. */
-function lastWords(paths: RunPaths, node: NodeId): string {
+function formatLogTail(paths: RunPaths, node: NodeId): string {
   const lines = lastLines(nodeLogPath(paths, node));
   if (lines.length === 0) return `; the log of ${node} is empty`;
   return [`; last log lines of ${node}:`, ...lines.map((line) => `        | ${line}`)].join('\n');

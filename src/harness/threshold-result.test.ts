@@ -12,7 +12,7 @@ const FUNCTIONS = ['read', 'write', 'cas'];
 const MS = 1_000_000;
 const SECOND = 1_000 * MS;
 
-function parsed(text: string): Threshold {
+function parseOrThrow(text: string): Threshold {
   const result = parseThreshold(text, FUNCTIONS);
   if (result.ok) return result.threshold;
   throw new Error(`${text}: ${JSON.stringify(result.problem)}`);
@@ -29,8 +29,8 @@ describe('parsing a threshold', () => {
     ['staleness( max ) < 200ms', 'staleness', '<', 200 * MS, 'ns'],
     ['versions(p99) <= 0', 'staleness', '<=', 0, 'count'],
   ])('accepts %s', (text, type, comparator, limit, unit) => {
-    expect(parsed(text)).toMatchObject({ metric: { type }, comparator, limit, unit });
-    expect(parsed(text).text).toBe(text.trim());
+    expect(parseOrThrow(text)).toMatchObject({ metric: { type }, comparator, limit, unit });
+    expect(parseOrThrow(text).text).toBe(text.trim());
   });
 
   test.each([
@@ -73,7 +73,7 @@ describe('parsing a threshold', () => {
 type Recorded = readonly [f: string, outcome: 'ok' | 'fail' | 'info', fromMs: number, toMs: number];
 
 /** Builds the statistics of a ten-second run with a fault from 4 s to 6 s. */
-function snapshotOf(operations: readonly Recorded[]): RunStatisticsSnapshot {
+function buildSnapshot(operations: readonly Recorded[]): RunStatisticsSnapshot {
   const phases = new PhaseTracker();
   const statistics = new RunStatistics({ startNs: 0, phases });
   const changes = [
@@ -89,8 +89,8 @@ function snapshotOf(operations: readonly Recorded[]): RunStatisticsSnapshot {
   return statistics.snapshot(10 * SECOND);
 }
 
-const judged = (text: string, operations: readonly Recorded[]) =>
-  evaluateThreshold(parsed(text), snapshotOf(operations));
+const evaluate = (text: string, operations: readonly Recorded[]) =>
+  evaluateThreshold(parseOrThrow(text), buildSnapshot(operations));
 
 /** 1,000 consecutive operations of 1 ms each, except that every hundredth takes 20 ms. */
 const STEADY = Array.from({ length: 1_000 }, (_, i): Recorded => {
@@ -106,7 +106,7 @@ describe('evaluating a threshold', () => {
     ['rate(read) > 99/s', 100, true],
     ['rate > 100/s', 100, false],
   ])('compares %s with the measured value', (text, value, kept) => {
-    expect(judged(text, STEADY)).toMatchObject({ kept, value });
+    expect(evaluate(text, STEADY)).toMatchObject({ kept, value });
   });
 
   test.each([999, 998, 570, 290, 1])(
@@ -116,10 +116,13 @@ describe('evaluating a threshold', () => {
         return [f, i < ok ? 'ok' : 'fail', from, to];
       });
       const limit = `${ok / 10}%`;
-      expect(judged(`ok >= ${limit}`, operations)).toMatchObject({ kept: true, value: ok / 1_000 });
-      expect(judged(`ok <= ${limit}`, operations).kept).toBe(true);
-      expect(judged(`ok > ${limit}`, operations).kept).toBe(false);
-      expect(judged(`ok < ${limit}`, operations).kept).toBe(false);
+      expect(evaluate(`ok >= ${limit}`, operations)).toMatchObject({
+        kept: true,
+        value: ok / 1_000,
+      });
+      expect(evaluate(`ok <= ${limit}`, operations).kept).toBe(true);
+      expect(evaluate(`ok > ${limit}`, operations).kept).toBe(false);
+      expect(evaluate(`ok < ${limit}`, operations).kept).toBe(false);
     },
   );
 
@@ -130,9 +133,9 @@ describe('evaluating a threshold', () => {
       ['write', 'info', 900, 2_400],
       ['write', 'ok', 2_400, 2_410],
     ];
-    expect(judged('ok > 40%', operations)).toMatchObject({ value: 0.5, kept: true });
-    expect(judged('ok(write) > 40%', operations)).toMatchObject({ value: 1 / 3, kept: false });
-    expect(judged('max < 11ms', operations)).toMatchObject({ value: 10 * MS, kept: true });
+    expect(evaluate('ok > 40%', operations)).toMatchObject({ value: 0.5, kept: true });
+    expect(evaluate('ok(write) > 40%', operations)).toMatchObject({ value: 1 / 3, kept: false });
+    expect(evaluate('max < 11ms', operations)).toMatchObject({ value: 10 * MS, kept: true });
   });
 
   test('uses only the operations and the duration of the named phase', () => {
@@ -142,11 +145,17 @@ describe('evaluating a threshold', () => {
       ['read', 'info', 4_010, 5_510],
       ['read', 'ok', 6_100, 6_103],
     ];
-    expect(judged('max(read, steady) < 2ms', operations).value).toBe(1 * MS);
-    expect(judged('max(read, fault) < 2ms', operations).value).toBe(20 * MS);
-    expect(judged('ok(read, fault) >= 50%', operations)).toMatchObject({ value: 0.5, kept: true });
-    expect(judged('rate(*, fault) >= 0.5/s', operations)).toMatchObject({ value: 0.5, kept: true });
-    expect(judged('rate(*, recovery) < 1/s', operations).value).toBe(0.5);
+    expect(evaluate('max(read, steady) < 2ms', operations).value).toBe(1 * MS);
+    expect(evaluate('max(read, fault) < 2ms', operations).value).toBe(20 * MS);
+    expect(evaluate('ok(read, fault) >= 50%', operations)).toMatchObject({
+      value: 0.5,
+      kept: true,
+    });
+    expect(evaluate('rate(*, fault) >= 0.5/s', operations)).toMatchObject({
+      value: 0.5,
+      kept: true,
+    });
+    expect(evaluate('rate(*, recovery) < 1/s', operations).value).toBe(0.5);
   });
 
   test('counts an outage that never ends until the end of the run, per operation type', () => {
@@ -156,7 +165,7 @@ describe('evaluating a threshold', () => {
       ['read', 'ok', 1_500, 1_506],
       ['write', 'info', 1_506, 3_006],
     ];
-    const longestMs = (text: string) => (judged(text, operations).value ?? NaN) / MS;
+    const longestMs = (text: string) => (evaluate(text, operations).value ?? NaN) / MS;
     expect(longestMs('unavailable < 1s')).toBe(1_501);
     expect(longestMs('unavailable(mutations) < 1s')).toBe(3_001);
     expect(longestMs('unavailable(read) < 1s')).toBe(6);
@@ -174,7 +183,7 @@ describe('a threshold without anything to measure', () => {
     ['unavailable(mutations) < 1h', /no mutations completed/],
     ['p50(read, fault) < 1h', /no read succeeded in the fault phase/],
   ])('fails regardless of its comparator: %s', (text, shown) => {
-    expect(judged(text, STEADY)).toMatchObject({
+    expect(evaluate(text, STEADY)).toMatchObject({
       kept: false,
       value: null,
       shown: expect.stringMatching(shown),
@@ -183,13 +192,16 @@ describe('a threshold without anything to measure', () => {
 
   test('fails in a run in which no operation completed', () => {
     for (const text of ['unavailable < 1h', 'ok < 99%', 'rate < 1/s', 'p50 < 1h']) {
-      expect(judged(text, []), text).toMatchObject({ kept: false, value: null });
+      expect(evaluate(text, []), text).toMatchObject({ kept: false, value: null });
     }
   });
 
   test("fails in a run that never entered the threshold's phase", () => {
     const statistics = new RunStatistics({ startNs: 0 });
-    const result = evaluateThreshold(parsed('ok(read, fault) < 99%'), statistics.snapshot(SECOND));
+    const result = evaluateThreshold(
+      parseOrThrow('ok(read, fault) < 99%'),
+      statistics.snapshot(SECOND),
+    );
     expect(result).toMatchObject({ kept: false, shown: expect.stringMatching(/spent no time/) });
   });
 });
@@ -224,7 +236,7 @@ describe('a staleness threshold', () => {
     },
   };
   const judge = (text: string, staleness?: StalenessReport) =>
-    evaluateThreshold(parsed(text), snapshotOf([]), staleness);
+    evaluateThreshold(parseOrThrow(text), buildSnapshot([]), staleness);
 
   test.each([
     ['staleness(max) < 250ms', false, 250 * MS],

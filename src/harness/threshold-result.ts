@@ -17,7 +17,7 @@ import { plural } from '../lib/text.ts';
 type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
 
 /** A measured value, or the reason why there is none. */
-export type Measured = number | { readonly why: string };
+export type Measurement = number | { readonly why: string };
 
 /** Evaluates a threshold. A threshold with nothing to measure fails. */
 export function evaluateThreshold(
@@ -27,7 +27,7 @@ export function evaluateThreshold(
 ): ThresholdResult {
   const { metric } = threshold;
   if (metric.type === 'staleness') return evaluateStaleness(threshold, metric, staleness);
-  return resultOf(threshold, nameOf(metric), measure(metric, statistics));
+  return buildResult(threshold, formatMetricName(metric), measureMetric(metric, statistics));
 }
 
 /**
@@ -40,7 +40,7 @@ export function evaluateStaleness(
   metric: StalenessMetric,
   staleness: StalenessReport | undefined,
 ): ThresholdResult {
-  return resultOf(
+  return buildResult(
     threshold,
     `${metric.name}(${metric.statistic})`,
     measureStaleness(metric, staleness),
@@ -50,7 +50,7 @@ export function evaluateStaleness(
 function measureStaleness(
   { name, statistic }: StalenessMetric,
   staleness: StalenessReport | undefined,
-): Measured {
+): Measurement {
   const [all] = staleness?.rows ?? [];
   const corrupt = staleness?.corrupt.length ?? 0;
   if (corrupt > 0) {
@@ -66,18 +66,18 @@ function measureStaleness(
   );
 }
 
-function resultOf(threshold: Threshold, name: string, measured: Measured): ThresholdResult {
+function buildResult(threshold: Threshold, name: string, measured: Measurement): ThresholdResult {
   const { text, comparator, limit, unit } = threshold;
   if (typeof measured !== 'number') {
     return { text, value: null, shown: measured.why, limit, unit, kept: false };
   }
-  const kept = holds(measured, comparator, limit);
-  const shown = `${name} ${showMeasured({ value: measured, limit, unit })}`;
+  const kept = compareWithLimit(measured, comparator, limit);
+  const shown = `${name} ${formatMeasured({ value: measured, limit, unit })}`;
   return { text, value: measured, shown, limit, unit, kept };
 }
 
 /** Formats a measured value. It is shown unrounded if rounding would make it equal its limit. */
-export function showMeasured({
+export function formatMeasured({
   value,
   limit,
   unit,
@@ -88,9 +88,9 @@ export function showMeasured({
       return isClose ? `${value / 1e6} ms` : formatDuration(value);
     }
     case 'ratio':
-      return `${closeTo(value * 100, limit * 100, 2)} %`;
+      return `${roundUnlessAtLimit(value * 100, limit * 100, 2)} %`;
     case 'perSecond':
-      return `${closeTo(value, limit, value < 10 ? 2 : 0)}/s`;
+      return `${roundUnlessAtLimit(value, limit, value < 10 ? 2 : 0)}/s`;
     case 'count':
       return String(value);
     default:
@@ -98,12 +98,12 @@ export function showMeasured({
   }
 }
 
-function closeTo(value: number, limit: number, digits: number): string {
+function roundUnlessAtLimit(value: number, limit: number, digits: number): string {
   const short = value.toFixed(digits);
   return value !== limit && Number(short) === limit ? String(value) : short;
 }
 
-function holds(value: number, comparator: Comparator, limit: number): boolean {
+function compareWithLimit(value: number, comparator: Comparator, limit: number): boolean {
   if (value === limit) return comparator.endsWith('=');
   return comparator.startsWith('<') ? value < limit : value > limit;
 }
@@ -112,40 +112,45 @@ function holds(value: number, comparator: Comparator, limit: number): boolean {
 export type ClientMetric = Exclude<Metric, StalenessMetric>;
 
 /** Formats a metric in threshold syntax, such as `p99(read)`. */
-export function nameOf(metric: ClientMetric): string {
+export function formatMetricName(metric: ClientMetric): string {
   const name = metric.type === 'latency' ? metric.statistic : metric.type;
   const phase = metric.type === 'unavailable' ? undefined : metric.phase;
   if (phase !== undefined) return `${name}(${metric.f}, ${phase})`;
   return metric.f === EVERY_F ? name : `${name}(${metric.f})`;
 }
 
-export function measure(metric: ClientMetric, statistics: RunStatisticsSnapshot): Measured {
+export function measureMetric(
+  metric: ClientMetric,
+  statistics: RunStatisticsSnapshot,
+): Measurement {
   switch (metric.type) {
     case 'latency':
       return measureLatency(metric.statistic, metric, statistics);
     case 'unavailable':
       return measureUnavailable(metric.f, statistics);
     case 'ok': {
-      const { ok, all } = countsOf(metric, statistics);
-      return all === 0 ? nothing('completed', metric, statistics) : ok / all;
+      const { ok, all } = countOperations(metric, statistics);
+      return all === 0 ? nothingMeasured('completed', metric, statistics) : ok / all;
     }
     case 'rate': {
-      const { ok, all } = countsOf(metric, statistics);
+      const { ok, all } = countOperations(metric, statistics);
       const { startNs, endNs, phaseNs } = statistics;
       const ns = metric.phase === undefined ? endNs - startNs : phaseNs[metric.phase];
-      return all === 0 || ns <= 0 ? nothing('completed', metric, statistics) : ok / (ns / 1e9);
+      return all === 0 || ns <= 0
+        ? nothingMeasured('completed', metric, statistics)
+        : ok / (ns / 1e9);
     }
     default:
       return assertNever(metric);
   }
 }
 
-interface Of {
+interface MetricScope {
   readonly f: string;
   readonly phase?: Phase;
 }
 
-const FIELDS: Readonly<Record<LatencyStatistic, keyof LatencySummary>> = {
+const LATENCY_FIELDS: Readonly<Record<LatencyStatistic, keyof LatencySummary>> = {
   p50: 'p50Ns',
   p90: 'p90Ns',
   p95: 'p95Ns',
@@ -157,46 +162,52 @@ const FIELDS: Readonly<Record<LatencyStatistic, keyof LatencySummary>> = {
 
 function measureLatency(
   statistic: LatencyStatistic,
-  of: Of,
+  scope: MetricScope,
   statistics: RunStatisticsSnapshot,
-): Measured {
-  const rows = rowsOf(of, statistics).filter(({ outcome }) => outcome === 'ok');
+): Measurement {
+  const rows = selectRows(scope, statistics).filter(({ outcome }) => outcome === 'ok');
   const [first, ...others] = rows;
-  if (first === undefined) return nothing('succeeded', of, statistics);
-  if (others.length === 0) return first.latency[FIELDS[statistic]];
+  if (first === undefined) return nothingMeasured('succeeded', scope, statistics);
+  if (others.length === 0) return first.latency[LATENCY_FIELDS[statistic]];
   // Quantiles cannot be averaged, so the histograms of all rows are merged first.
   const together = new LatencyHistogram();
   for (const { histogram } of rows) together.merge(LatencyHistogram.decode(histogram));
   // A stored histogram knows only the bucket of its maximum. The rows have the exact value.
   const maxNs = Math.max(...rows.map(({ latency }) => latency.maxNs));
-  return statistic === 'max' ? maxNs : Math.min(together.summary()[FIELDS[statistic]], maxNs);
+  return statistic === 'max'
+    ? maxNs
+    : Math.min(together.summary()[LATENCY_FIELDS[statistic]], maxNs);
 }
 
-function measureUnavailable(f: string, statistics: RunStatisticsSnapshot): Measured {
+function measureUnavailable(f: string, statistics: RunStatisticsSnapshot): Measurement {
   const { functions, unavailabilityWindows: windows } = statistics;
   let seen: UnavailabilitySnapshot | null | undefined;
   if (f === EVERY_F) seen = functions.length === 0 ? undefined : windows.all;
   else seen = functions.find((one) => one.f === f)?.unavailability;
   if (f === 'mutations') seen ??= windows.mutations;
-  return seen?.longest.durationNs ?? nothing('completed', { f }, statistics);
+  return seen?.longest.durationNs ?? nothingMeasured('completed', { f }, statistics);
 }
 
 /** Returns the rows of one phase, or of the whole run if no phase is given. */
-function rowsOf({ f, phase }: Of, { rows, phases }: RunStatisticsSnapshot) {
+function selectRows({ f, phase }: MetricScope, { rows, phases }: RunStatisticsSnapshot) {
   const all = phase === undefined ? rows : phases.filter((row) => row.phase === phase);
   return all.filter((row) => f === EVERY_F || row.f === f);
 }
 
-function countsOf(of: Of, statistics: RunStatisticsSnapshot) {
+function countOperations(scope: MetricScope, statistics: RunStatisticsSnapshot) {
   let [ok, all] = [0, 0];
-  for (const { outcome, latency } of rowsOf(of, statistics)) {
+  for (const { outcome, latency } of selectRows(scope, statistics)) {
     all += latency.count;
     if (outcome === 'ok') ok += latency.count;
   }
   return { ok, all };
 }
 
-function nothing(what: string, { f, phase }: Of, { phaseNs }: RunStatisticsSnapshot): Measured {
+function nothingMeasured(
+  what: string,
+  { f, phase }: MetricScope,
+  { phaseNs }: RunStatisticsSnapshot,
+): Measurement {
   if (phase !== undefined && phaseNs[phase] <= 0) {
     return { why: `the run spent no time in the ${phase} phase` };
   }

@@ -5,7 +5,7 @@ import {
   type RunStatisticsSnapshot,
 } from '../analysis/statistics/run-statistics.ts';
 import { parseThreshold, type Threshold } from './threshold.ts';
-import { evaluateThreshold, showMeasured } from './threshold-result.ts';
+import { evaluateThreshold, formatMeasured } from './threshold-result.ts';
 
 const FUNCTIONS = ['read', 'write', 'cas'];
 const MS = 1_000_000;
@@ -80,7 +80,7 @@ test.each<[string, string, number, string, RegExp]>([
  * Builds the statistics of a ten-second run. Reads take 1 to 100 ms and every tenth fails. One
  * write takes 2 s during a fault.
  */
-function measured(): RunStatisticsSnapshot {
+function sampleStatistics(): RunStatisticsSnapshot {
   const phases = new PhaseTracker(1_000 * MS);
   const statistics = new RunStatistics({ startNs: 0, phases });
   const record = (f: string, outcome: 'ok' | 'fail', fromMs: number, toMs: number): void => {
@@ -115,7 +115,7 @@ test.each<[string, number, string, boolean]>([
   ['rate > 9/s', 9.2, 'rate 9.20/s', true],
   ['rate(write, fault) > 0.4/s', 1 / 2.001, 'rate(write, fault) 0.50/s', true],
 ])('the threshold %j is evaluated with the measured value %d', (text, value, shown, kept) => {
-  const result = evaluateThreshold(read(text), measured());
+  const result = evaluateThreshold(read(text), sampleStatistics());
   expect(result).toMatchObject({ text, shown, kept });
   const digits = result.unit === 'ns' ? -5 : 9;
   expect(result.value).toBeCloseTo(value, digits);
@@ -128,8 +128,8 @@ test.each([
   ['ok(cas) > 1%', 'no cas completed'],
   ['rate(cas) < 100/s', 'no cas completed'],
 ])('the threshold %j fails with an explanation if no such operation occurred', (text, shown) => {
-  const { value, kept, shown: said } = evaluateThreshold(read(text), measured());
-  expect([value, kept, said]).toEqual([null, false, shown]);
+  const { value, kept, shown: explanation } = evaluateThreshold(read(text), sampleStatistics());
+  expect([value, kept, explanation]).toEqual([null, false, shown]);
 });
 
 test('a threshold fails in a run without operations, and reports a phase that never occurred', () => {
@@ -142,9 +142,9 @@ test('a threshold fails in a run without operations, and reports a phase that ne
 });
 
 test('a measured value that rounds to its limit is shown in full', () => {
-  expect(showMeasured({ value: 50_040_000, limit: 50_000_000, unit: 'ns' })).toBe('50.04 ms');
-  expect(showMeasured({ value: 50_000_000, limit: 50_000_000, unit: 'ns' })).toBe('50.0 ms');
-  expect(showMeasured({ value: 0.989_999, limit: 0.99, unit: 'ratio' })).toBe('98.9999 %');
-  expect(showMeasured({ value: 499.8, limit: 500, unit: 'perSecond' })).toBe('499.8/s');
-  expect(showMeasured({ value: 7, limit: 9, unit: 'count' })).toBe('7');
+  expect(formatMeasured({ value: 50_040_000, limit: 50_000_000, unit: 'ns' })).toBe('50.04 ms');
+  expect(formatMeasured({ value: 50_000_000, limit: 50_000_000, unit: 'ns' })).toBe('50.0 ms');
+  expect(formatMeasured({ value: 0.989_999, limit: 0.99, unit: 'ratio' })).toBe('98.9999 %');
+  expect(formatMeasured({ value: 499.8, limit: 500, unit: 'perSecond' })).toBe('499.8/s');
+  expect(formatMeasured({ value: 7, limit: 9, unit: 'count' })).toBe('7');
 });

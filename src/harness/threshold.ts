@@ -85,39 +85,39 @@ const NAME = /[^\s(),<>=]+/y;
  * @param functions - the operation types of the workload
  */
 export function parseThreshold(text: string, functions: readonly string[]): ParsedThreshold {
-  const reader = new Reader(text);
+  const reader = new Tokenizer(text);
   try {
     const metric = readMetric(reader, functions);
     const comparator = readComparator(reader);
-    const unit = unitOf(metric);
+    const unit = metricUnit(metric);
     const limit = readLimit(reader, comparator, unit);
     return { ok: true, threshold: { text: text.trim(), metric, comparator, limit, unit } };
   } catch (thrown) {
-    if (thrown instanceof Unexpected) return { ok: false, problem: thrown.problem };
+    if (thrown instanceof ThresholdSyntaxError) return { ok: false, problem: thrown.problem };
     throw thrown;
   }
 }
 
 /** Parses a metric such as `p99(read)`. Returns undefined unless the text is exactly one metric. */
 export function parseMetric(text: string, functions: readonly string[]): Metric | undefined {
-  const reader = new Reader(text);
+  const reader = new Tokenizer(text);
   try {
     const metric = readMetric(reader, functions);
     return reader.take(/\S/y) === undefined ? metric : undefined;
   } catch (thrown) {
-    if (thrown instanceof Unexpected) return undefined;
+    if (thrown instanceof ThresholdSyntaxError) return undefined;
     throw thrown;
   }
 }
 
-export function unitOf(metric: Metric): Threshold['unit'] {
+export function metricUnit(metric: Metric): Threshold['unit'] {
   const { type } = metric;
   if (type === 'staleness' && metric.name === 'versions') return 'count';
   if (type === 'ok') return 'ratio';
   return type === 'rate' ? 'perSecond' : 'ns';
 }
 
-function readMetric(reader: Reader, functions: readonly string[]): Metric {
+function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
   const name = reader.take(NAME);
   const statistic = LATENCY_STATISTICS.find((one) => one === name?.text);
   if (name === undefined || !METRICS.includes(name.text)) {
@@ -140,7 +140,7 @@ function readMetric(reader: Reader, functions: readonly string[]): Metric {
   return { type: name.text === 'ok' ? 'ok' : 'rate', ...of };
 }
 
-function readStaleness(reader: Reader, metric: 'staleness' | 'versions'): Metric {
+function readStaleness(reader: Tokenizer, metric: 'staleness' | 'versions'): Metric {
   const expected = `a statistic in parentheses: ${STALENESS_STATISTICS.join(', ')}`;
   if (reader.take(/\(/y) === undefined) throw reader.unexpected('grammar', expected);
   const name = reader.take(NAME);
@@ -152,14 +152,14 @@ function readStaleness(reader: Reader, metric: 'staleness' | 'versions'): Metric
   return { type: 'staleness', name: metric, statistic };
 }
 
-function readFunction(reader: Reader, names: readonly string[]): string {
+function readFunction(reader: Tokenizer, names: readonly string[]): string {
   const f = reader.take(NAME);
   if (f !== undefined && (f.text === EVERY_F || names.includes(f.text))) return f.text;
   const expected = `an operation of this workload: ${names.join(', ')}, or * for all`;
   throw reader.unexpected(f === undefined ? 'grammar' : 'function', expected, f);
 }
 
-function readPhase(reader: Reader): Phase | undefined {
+function readPhase(reader: Tokenizer): Phase | undefined {
   if (reader.take(/,/y) === undefined) return undefined;
   const name = reader.take(NAME);
   const phase = PHASES.find((one) => one === name?.text);
@@ -169,31 +169,35 @@ function readPhase(reader: Reader): Phase | undefined {
   return phase;
 }
 
-function readComparator(reader: Reader): Comparator {
+function readComparator(reader: Tokenizer): Comparator {
   const found = reader.take(/<=|>=|<|>/y)?.text;
   if (found === '<' || found === '<=' || found === '>' || found === '>=') return found;
   throw reader.unexpected('grammar', 'a comparison: <, <=, > or >=');
 }
 
-const FORMS = {
+const LIMIT_FORMATS = {
   ns: 'a duration with its unit (ns, us, ms, s, m, h), such as 50ms',
   ratio: 'a percentage, such as 99.9%',
   perSecond: 'a rate per second, such as 500/s',
   count: 'an integer without a unit, such as 2',
 } as const;
 
-function readLimit(reader: Reader, comparator: Comparator, unit: keyof typeof FORMS): number {
+function readLimit(
+  reader: Tokenizer,
+  comparator: Comparator,
+  unit: keyof typeof LIMIT_FORMATS,
+): number {
   // Read to the end, including line breaks, so that text after the limit is an error.
   const value = reader.take(/\S.*/sy);
-  if (value === undefined) throw reader.unexpected('grammar', FORMS[unit]);
-  const limit = limitOf(value.text.trim(), unit);
-  if (limit === undefined) throw reader.unexpected('value', FORMS[unit], value);
-  const bound = boundOf(limit, comparator, unit);
+  if (value === undefined) throw reader.unexpected('grammar', LIMIT_FORMATS[unit]);
+  const limit = parseLimit(value.text.trim(), unit);
+  if (limit === undefined) throw reader.unexpected('value', LIMIT_FORMATS[unit], value);
+  const bound = findRangeProblem(limit, comparator, unit);
   if (bound !== undefined) throw reader.unexpected('value', bound, value);
   return limit;
 }
 
-function limitOf(text: string, unit: keyof typeof FORMS): number | undefined {
+function parseLimit(text: string, unit: keyof typeof LIMIT_FORMATS): number | undefined {
   if (unit === 'ns') return parseDuration(text.replace(/(\d)\s+(?=[a-z])/, '$1'));
   if (unit === 'count') return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
   const pattern = unit === 'ratio' ? /^(-?\d+(?:\.\d+)?)\s*%$/ : /^(-?\d+(?:\.\d+)?)\s*\/\s*s$/;
@@ -205,10 +209,10 @@ function limitOf(text: string, unit: keyof typeof FORMS): number | undefined {
 }
 
 /** Describes the valid range if every run or no run would meet this limit. */
-function boundOf(
+function findRangeProblem(
   limit: number,
   comparator: Comparator,
-  unit: keyof typeof FORMS,
+  unit: keyof typeof LIMIT_FORMATS,
 ): string | undefined {
   if (unit === 'count') {
     const isTrivial = limit === 0 && (comparator === '<' || comparator === '>=');
@@ -232,7 +236,7 @@ interface Token {
 }
 
 /** A tokenizer that skips spaces. */
-class Reader {
+class Tokenizer {
   readonly #text: string;
   #at = 0;
 
@@ -252,13 +256,17 @@ class Reader {
   }
 
   /** @param token - the unexpected token; by default the rest of the text */
-  unexpected(type: ThresholdProblem['type'], expected: string, token?: Token): Unexpected {
+  unexpected(
+    type: ThresholdProblem['type'],
+    expected: string,
+    token?: Token,
+  ): ThresholdSyntaxError {
     const { text, at } = token ?? { text: this.#text.slice(this.#at).trim(), at: this.#at };
-    return new Unexpected({ type, position: at + 1, found: text.trim(), expected });
+    return new ThresholdSyntaxError({ type, position: at + 1, found: text.trim(), expected });
   }
 }
 
-class Unexpected extends Error {
+class ThresholdSyntaxError extends Error {
   readonly problem: ThresholdProblem;
 
   constructor(problem: ThresholdProblem) {

@@ -6,7 +6,7 @@ import type { FinishedOperation } from './recorder.ts';
 const KEYS_MAX = 10_000;
 
 /** Conflicts between committed transactions. Without any, all isolation levels look alike. */
-export interface TransactionMeetings {
+export interface TransactionConflicts {
   /** True if two transactions used a key concurrently and at least one of them wrote it. */
   readonly hasOverlap: boolean;
   /** True if a transaction read a value that another process had committed. */
@@ -18,7 +18,7 @@ type Completed = Pick<
   'invocation' | 'invokedNs' | 'completedNs' | 'completion' | 'process'
 >;
 
-interface KeySeen {
+interface KeyActivity {
   /** The commit times of the last transaction that used the key and of the last that wrote it. */
   usedNs: number;
   writtenNs: number;
@@ -27,9 +27,9 @@ interface KeySeen {
 }
 
 /** Watches committed transactions until it has seen both kinds of conflict. */
-export class TransactionContention implements TransactionMeetings {
+export class TransactionContention implements TransactionConflicts {
   readonly #effects: Workload['effects'];
-  readonly #keys = new Map<string, KeySeen>();
+  readonly #keys = new Map<string, KeyActivity>();
   hasOverlap = false;
   hasReadOfOther = false;
 
@@ -41,26 +41,31 @@ export class TransactionContention implements TransactionMeetings {
     if (completion.type !== 'ok' || (this.hasOverlap && this.hasReadOfOther)) return;
     if (this.#keys.size > KEYS_MAX) this.#keys.clear();
     const effects = (this.#effects?.(invocation, completion) ?? []).map(
-      ({ type, value, key = invocation.key ?? '' }) => ({ type, value, seen: this.#seen(key) }),
+      ({ type, value, key = invocation.key ?? '' }) => ({
+        type,
+        value,
+        seen: this.#getActivity(key),
+      }),
     );
-    for (const { type, value, seen } of effects) {
-      this.hasOverlap ||= invokedNs < (type === 'wrote' ? seen.usedNs : seen.writtenNs);
-      this.hasReadOfOther ||= type === 'read' && (seen.writers.get(value) ?? process) !== process;
+    for (const { type, value, seen: activity } of effects) {
+      this.hasOverlap ||= invokedNs < (type === 'wrote' ? activity.usedNs : activity.writtenNs);
+      this.hasReadOfOther ||=
+        type === 'read' && (activity.writers.get(value) ?? process) !== process;
     }
     // Update in a second loop, so that a transaction does not conflict with itself.
-    for (const { type, value, seen } of effects) {
-      seen.usedNs = completedNs;
+    for (const { type, value, seen: activity } of effects) {
+      activity.usedNs = completedNs;
       if (type === 'read') continue;
-      seen.writtenNs = completedNs;
-      seen.writers.set(value, process);
+      activity.writtenNs = completedNs;
+      activity.writers.set(value, process);
     }
   }
 
-  #seen(key: string): KeySeen {
+  #getActivity(key: string): KeyActivity {
     const known = this.#keys.get(key);
     if (known !== undefined) return known;
-    const seen: KeySeen = { usedNs: -Infinity, writtenNs: -Infinity, writers: new Map() };
-    this.#keys.set(key, seen);
-    return seen;
+    const activity: KeyActivity = { usedNs: -Infinity, writtenNs: -Infinity, writers: new Map() };
+    this.#keys.set(key, activity);
+    return activity;
   }
 }

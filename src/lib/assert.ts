@@ -4,9 +4,9 @@ export class InvariantError extends Error {
 }
 
 /** An assertion message, or a function that builds it lazily on hot paths. */
-type Explanation = string | (() => string);
+type AssertionMessage = string | (() => string);
 
-function broken(message: Explanation): InvariantError {
+function invariantError(message: AssertionMessage): InvariantError {
   return new InvariantError(typeof message === 'string' ? message : message());
 }
 
@@ -14,16 +14,16 @@ function broken(message: Explanation): InvariantError {
  * Throws `InvariantError` if `condition` is false. Use it only for programmer errors; failures that
  * a user or the network can cause need a typed result or a `UserError`.
  */
-export function assert(condition: boolean, message: Explanation): asserts condition {
-  if (!condition) throw broken(message);
+export function assert(condition: boolean, message: AssertionMessage): asserts condition {
+  if (!condition) throw invariantError(message);
 }
 
 /**
  * Returns the value, or throws `InvariantError` if it is undefined. `message` says why it must
  * exist.
  */
-export function defined<T>(value: T | undefined, message: Explanation): T {
-  if (value === undefined) throw broken(message);
+export function defined<T>(value: T | undefined, message: AssertionMessage): T {
+  if (value === undefined) throw invariantError(message);
   return value;
 }
 

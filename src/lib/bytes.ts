@@ -76,7 +76,7 @@ export class ByteWriter {
 
   /** Writes a string as UTF-8 with a four-byte length prefix. */
   text(value: string): this {
-    if (value.length <= SHORT_TEXT_MAX && this.#shortAscii(value)) return this;
+    if (value.length <= SHORT_STRING_MAX && this.#shortAscii(value)) return this;
     return this.block(encoder.encode(value));
   }
 
@@ -181,7 +181,7 @@ export class ByteReader {
   block(): Uint8Array {
     const length = this.u32();
     const at = this.#take(length);
-    return copyOf(this.#bytes, at, length);
+    return copyToPool(this.#bytes, at, length);
   }
 
   /** Reads a length-prefixed block without copying, for data that is decoded immediately. */
@@ -194,7 +194,8 @@ export class ByteReader {
   text(): string {
     const length = this.u32();
     const at = this.#take(length);
-    const short = length <= SHORT_TEXT_MAX ? shortAscii(this.#bytes, at, length) : undefined;
+    const short =
+      length <= SHORT_STRING_MAX ? decodeShortAscii(this.#bytes, at, length) : undefined;
     if (short !== undefined) return short;
     try {
       return decoder.decode(this.#bytes.subarray(at, at + length));
@@ -251,7 +252,7 @@ let copies = new Uint8Array(0);
 let copiesEnd = 0;
 
 /** Copies bytes. Short copies are disjoint views of a shared block. */
-function copyOf(bytes: Uint8Array, start: number, length: number): Uint8Array {
+function copyToPool(bytes: Uint8Array, start: number, length: number): Uint8Array {
   // `slice` is avoided because on a Buffer it returns a view.
   if (length > BLOCK_BYTES / 16) return new Uint8Array(bytes.subarray(start, start + length));
   if (copiesEnd + length > copies.length) {
@@ -265,34 +266,34 @@ function copyOf(bytes: Uint8Array, start: number, length: number): Uint8Array {
 }
 
 /** ASCII strings up to this length take the fast path: names, keys and most values. */
-const SHORT_TEXT_MAX = 64;
+const SHORT_STRING_MAX = 64;
 
 /** A hash-indexed cache of recently decoded short strings, because names and keys repeat often. */
-const RECENT_TEXTS: string[] = Array.from({ length: 512 }, () => '');
+const STRING_CACHE: string[] = Array.from({ length: 512 }, () => '');
 
 /** Decodes a short string through the cache. Returns undefined if it is not ASCII. */
-function shortAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
+function decodeShortAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
   let hash = length;
   for (let i = at; i < at + length; i++) {
     const code = bytes[i] ?? 0;
     if (code > 0x7f) return undefined;
     hash = (Math.imul(hash, 31) + code) | 0;
   }
-  const slot = (hash ^ (hash >>> 15)) & (RECENT_TEXTS.length - 1);
-  const recent = RECENT_TEXTS[slot] ?? '';
+  const slot = (hash ^ (hash >>> 15)) & (STRING_CACHE.length - 1);
+  const recent = STRING_CACHE[slot] ?? '';
   if (equalsAscii(recent, bytes, at, length)) return recent;
   const text =
-    length <= JOINED_TEXT_MAX
-      ? joinedAscii(bytes, at, length)
+    length <= CONCATENATED_STRING_MAX
+      ? concatenateAscii(bytes, at, length)
       : decoder.decode(bytes.subarray(at, at + length));
-  RECENT_TEXTS[slot] = text;
+  STRING_CACHE[slot] = text;
   return text;
 }
 
 /** Above this length, V8 stores a concatenated string as a rope, using several times the memory. */
-const JOINED_TEXT_MAX = 12;
+const CONCATENATED_STRING_MAX = 12;
 
-function joinedAscii(bytes: Uint8Array, at: number, length: number): string {
+function concatenateAscii(bytes: Uint8Array, at: number, length: number): string {
   let text = '';
   for (let i = at; i < at + length; i++) text += String.fromCharCode(bytes[i] ?? 0);
   return text;

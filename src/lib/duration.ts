@@ -46,9 +46,9 @@ export function parseDurationRange(text: string): DurationRange | undefined {
 
 /** Formats a duration with three significant digits: `1.42 s`, `350 ms`, `12.3 µs`. */
 export function formatDuration(ns: number): string {
-  if (ns >= SECOND) return `${significant(ns / SECOND)} s`;
-  if (ns >= MILLISECOND) return `${significant(ns / MILLISECOND)} ms`;
-  if (ns >= MICROSECOND) return `${significant(ns / MICROSECOND)} µs`;
+  if (ns >= SECOND) return `${toThreeDigits(ns / SECOND)} s`;
+  if (ns >= MILLISECOND) return `${toThreeDigits(ns / MILLISECOND)} ms`;
+  if (ns >= MICROSECOND) return `${toThreeDigits(ns / MICROSECOND)} µs`;
   return `${Math.round(ns)} ns`;
 }
 
@@ -57,11 +57,11 @@ export function formatDuration(ns: number): string {
  *
  * @param form - the number of decimals of a second, or a unit in which the time is an integer
  */
-export function formatInstant(ns: number, form: number | 'µs' | 'ns' = 3): string {
+export function formatTimestamp(ns: number, form: number | 'µs' | 'ns' = 3): string {
   if (typeof form === 'number') return `${(ns / SECOND).toFixed(form)} s`;
   return `${Math.round(form === 'ns' ? ns : ns / MICROSECOND)} ${form}`;
 }
 
-function significant(value: number): string {
+function toThreeDigits(value: number): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }

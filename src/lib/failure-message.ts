@@ -1,4 +1,4 @@
-import { onOneLine } from './one-line.ts';
+import { escapeToOneLine } from './one-line.ts';
 import { UserError } from './user-error.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
@@ -33,7 +33,7 @@ export function failureMessage(error: unknown, log?: string): string {
     ];
     const where = error.log ?? log;
     if (where !== undefined) lines.push(`  log   ${where}`);
-    return screenOf(lines);
+    return escapeLines(lines);
   }
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const lines = [
@@ -42,15 +42,15 @@ export function failureMessage(error: unknown, log?: string): string {
     '  fix   please report it with the command line and the stack trace (--verbose prints it)',
   ];
   if (log !== undefined) lines.push(`  log   ${log}`);
-  return screenOf(lines);
+  return escapeLines(lines);
 }
 
 /** Escapes control characters but keeps line breaks, because some reasons span several lines. */
-function screenOf(lines: readonly string[]): string {
-  return lines.join('\n').split('\n').map(onOneLine).join('\n').concat('\n');
+function escapeLines(lines: readonly string[]): string {
+  return lines.join('\n').split('\n').map(escapeToOneLine).join('\n').concat('\n');
 }
 
 /** Formats the stack trace for `--verbose`. */
-export function stackOf(error: unknown): string {
+export function formatStack(error: unknown): string {
   return error instanceof Error ? `${error.stack ?? error.message}\n` : `${String(error)}\n`;
 }

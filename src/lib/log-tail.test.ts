@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { lastLines, lengthOf } from './log-tail.ts';
+import { lastLines, logSize } from './log-tail.ts';
 
 function log(text: string): string {
-  const place = mkdtempSync(path.join(tmpdir(), 'gong-tail-'));
-  onTestFinished(() => rmSync(place, { recursive: true, force: true }));
-  writeFileSync(path.join(place, 'n1.log'), text);
-  return path.join(place, 'n1.log');
+  const directory = mkdtempSync(path.join(tmpdir(), 'gong-tail-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  writeFileSync(path.join(directory, 'n1.log'), text);
+  return path.join(directory, 'n1.log');
 }
 
 test('a missing or empty log has no last lines', () => {
@@ -46,9 +46,9 @@ test('the log tail is limited in the number and length of its lines', () => {
 
 test('the log tail excludes the output of an earlier incarnation of the process', () => {
   const file = log('an old error\n');
-  const begin = lengthOf(file);
+  const begin = logSize(file);
   expect(lastLines(file, begin)).toEqual([]);
   writeFileSync(file, 'an old error\na new one\n');
   expect(lastLines(file, begin)).toEqual(['a new one']);
-  expect(lengthOf('/nowhere/n1.log')).toBe(0);
+  expect(logSize('/nowhere/n1.log')).toBe(0);
 });

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
-import { onOneLine } from './one-line.ts';
+import { escapeToOneLine } from './one-line.ts';
 
 const BYTES_MAX = 16 * 1024;
 const LINES_MAX = 15;
@@ -13,7 +13,7 @@ const STACK_FRAME = /^\s+at /;
 /**
  * Returns the size of a log in bytes, which is where new output will start; 0 if it does not exist.
  */
-export function lengthOf(logFile: string): number {
+export function logSize(logFile: string): number {
   return withFile(logFile, (file) => fstatSync(file).size) ?? 0;
 }
 
@@ -37,12 +37,12 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
     .map((line) => stripVTControlCharacters(line).replaceAll('\t', '  ').trimEnd())
     .filter((line) => line !== '' && !STACK_FRAME.test(line))
     .slice(-LINES_MAX)
-    .map(readable);
+    .map(sanitizeLine);
 }
 
 /** Truncates and escapes a log line for display on a terminal. */
-export function readable(line: string): string {
-  return onOneLine(shortened(line.trimEnd()));
+export function sanitizeLine(line: string): string {
+  return escapeToOneLine(truncateLine(line.trimEnd()));
 }
 
 /** Follows a growing log file, which need not exist yet. */
@@ -74,7 +74,7 @@ export class LogFollower {
   }
 }
 
-function shortened(line: string): string {
+function truncateLine(line: string): string {
   return line.length > COLUMNS_MAX ? `${line.slice(0, COLUMNS_MAX).toWellFormed()}…` : line;
 }
 

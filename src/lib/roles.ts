@@ -17,7 +17,7 @@ export type RolesByNode = Readonly<Record<string, NodeRole>> | undefined;
  *
  * @throws UserError (`usage`, GONG-E450) if there are too few nodes
  */
-export function dealRoles(roles: readonly NodeRole[], nodes: number): readonly NodeRole[] {
+export function distributeRoles(roles: readonly NodeRole[], nodes: number): readonly NodeRole[] {
   const fixed = roles.reduce((sum, role) => sum + (role.nodes ?? 0), 0);
   if (nodes > fixed) {
     return roles.flatMap((role) => Array<NodeRole>(role.nodes ?? nodes - fixed).fill(role));
@@ -43,12 +43,12 @@ export function assignRoles(
   const open = roles?.find((role) => role.nodes === undefined);
   if (roles === undefined || open === undefined) return undefined;
   const members = nodes.filter((node) => !spares.includes(node));
-  const dealt = dealRoles(roles, members.length);
+  const dealt = distributeRoles(roles, members.length);
   return Object.fromEntries(nodes.map((node) => [node, dealt[members.indexOf(node)] ?? open]));
 }
 
 /** Returns the nodes that serve clients. */
-export function withClients<Node extends string>(
+export function selectServingNodes<Node extends string>(
   nodes: readonly Node[],
   roles: RolesByNode,
 ): readonly Node[] {

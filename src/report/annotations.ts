@@ -1,13 +1,13 @@
 import { plural } from '../lib/text.ts';
 import { describeEarlyEnd } from './text/early-end.ts';
-import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
+import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
 import { describeApplied } from './known-failures.ts';
-import { shortened } from './markdown.ts';
+import { truncate } from './markdown.ts';
 import type { RunFacts } from './record.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
-import { type Culprit, culprits } from '../results/verdict.ts';
+import { type Culprit, findCulprits } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
-import { sentencesOf, transactionsOf } from './isolation/wording.ts';
+import { explainEdges, formatTransactions } from './isolation/wording.ts';
 import { describeViolationSite, keyName } from './text/run-details.ts';
 
 /** GitHub shows at most ten annotations per level and step. */
@@ -24,17 +24,17 @@ interface Annotation {
 
 /** Returns the workflow commands, one per line, that GitHub turns into annotations. */
 export function githubAnnotations(facts: RunFacts): readonly string[] {
-  const all = [...violations(facts), ...others(facts)];
+  const all = [...violationAnnotations(facts), ...otherAnnotations(facts)];
   return (['error', 'warning'] as const).flatMap((level) => {
     const ofLevel = all.filter((annotation) => annotation.level === level);
     const shown = ofLevel.length > ERRORS_MAX ? ofLevel.slice(0, ERRORS_MAX - 1) : ofLevel;
     const more = ofLevel.length - shown.length;
     const last = { level, title: 'Gong', message: `… and ${more} more, in summary.md` };
-    return [...shown, ...(more > 0 ? [last] : [])].map(command);
+    return [...shown, ...(more > 0 ? [last] : [])].map(formatCommand);
   });
 }
 
-function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
+function violationAnnotations({ verdict, outcome }: RunFacts): readonly Annotation[] {
   if (verdict === undefined || verdict.valid !== false) return [];
   // Known failures get their annotations from their `--expect` entries.
   if (outcome?.expectations?.excuses === true) return [];
@@ -43,10 +43,10 @@ function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
     return forbiddenAnomalies(transactions).map((anomaly) => ({
       level: 'error',
       title: `${anomaly.name} violates ${transactions.isolation}`,
-      message: [...sentencesOf(anomaly), ...transactionsOf(anomaly)].join('\n'),
+      message: [...explainEdges(anomaly), ...formatTransactions(anomaly)].join('\n'),
     }));
   }
-  return culprits(verdict).map((culprit): Annotation => ({
+  return findCulprits(verdict).map((culprit): Annotation => ({
     level: 'error',
     title: `Not linearizable: ${keyName(culprit.key)}`,
     message: describeCulprit(culprit),
@@ -58,14 +58,20 @@ function describeCulprit(culprit: Culprit): string {
   return [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
 }
 
-function others({ gateFailures, statistics, verdict, exits, outcome }: RunFacts): Annotation[] {
+function otherAnnotations({
+  gateFailures,
+  statistics,
+  verdict,
+  exits,
+  outcome,
+}: RunFacts): Annotation[] {
   const annotations: Annotation[] = [];
   const add = (level: Level, title: string, message: string): void => {
     annotations.push({ level, title, message });
   };
   for (const { code, what, why } of outcome?.errors ?? []) add('error', code, `${what}\n${why}`);
-  for (const { sentence, lastLines = [] } of crashesOf(exits).told) {
-    add('error', 'A node crashed', [sentence, ...lastLines].join('\n'));
+  for (const { description, lastLines = [] } of summarizeCrashes(exits).listed) {
+    add('error', 'A node crashed', [description, ...lastLines].join('\n'));
   }
   for (const exit of exits.filter((one) => !hasCrashed(one))) {
     const level = exit.explainedBy === undefined ? 'error' : 'warning';
@@ -94,14 +100,14 @@ function others({ gateFailures, statistics, verdict, exits, outcome }: RunFacts)
 }
 
 /** Formats `::error title=…::…` with the escaping that the runner expects. */
-function command({ level, title, message }: Annotation): string {
-  return `::${level} title=${property(shortened(title))}::${data(shortened(message, TEXT_MAX))}\n`;
+function formatCommand({ level, title, message }: Annotation): string {
+  return `::${level} title=${escapeProperty(truncate(title))}::${escapeData(truncate(message, TEXT_MAX))}\n`;
 }
 
-function data(text: string): string {
+function escapeData(text: string): string {
   return text.toWellFormed().replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
 }
 
-function property(text: string): string {
-  return data(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
+function escapeProperty(text: string): string {
+  return escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 }

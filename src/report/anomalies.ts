@@ -1,6 +1,6 @@
 import { classifyRun } from '../analysis/anomalies/classify.ts';
 import { summarizeViolations } from '../analysis/anomalies/excuses.ts';
-import { documentedIn, type FoundAnomaly } from '../results/anomalies.ts';
+import { readDocumentedAnomalies, type FoundAnomaly } from '../results/anomalies.ts';
 import type { RunRecord } from './record.ts';
 
 export type { FoundAnomaly };
@@ -9,14 +9,14 @@ export type { FoundAnomaly };
 export async function findAnomalies(record: RunRecord): Promise<readonly FoundAnomaly[]> {
   const { verdict, outcome, manifest, paths } = record;
   if (outcome?.anomalies !== undefined) return outcome.anomalies;
-  const { hasWeakReads, weaknesses } = documentedIn(manifest);
+  const { hasWeakReads, weaknesses } = readDocumentedAnomalies(manifest);
   const { violations, faults } = await classifyRun(paths, verdict, { hasWeakReads });
   const expectations = outcome?.expectations;
   return summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
 }
 
 /** Returns the record with the anomalies in its outcome, where the report formats read them. */
-export async function withAnomalies(record: RunRecord): Promise<RunRecord> {
+export async function addAnomalies(record: RunRecord): Promise<RunRecord> {
   const { outcome } = record;
   if (outcome === undefined || outcome.anomalies !== undefined) return record;
   return { ...record, outcome: { ...outcome, anomalies: await findAnomalies(record) } };

@@ -1,11 +1,11 @@
 import type { Manifest } from '../results/manifest.ts';
 
 /** Returns the shell command that repeats a run with the same seed. */
-export function commandOf({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): string {
-  const words = [...argv];
-  const isSeeded = words.some((word) => word === '--seed' || word.startsWith('--seed='));
-  if (!isSeeded) words.push('--seed', seed);
-  return ['npx', ...words.map(quoted)].join(' ');
+export function formatRunCommand({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): string {
+  const args = [...argv];
+  const isSeeded = args.some((word) => word === '--seed' || word.startsWith('--seed='));
+  if (!isSeeded) args.push('--seed', seed);
+  return ['npx', ...args.map(shellQuote)].join(' ');
 }
 
 export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
@@ -27,7 +27,7 @@ export function withoutFaults<T extends Pick<Manifest, 'argv'>>(run: T): T {
 }
 
 /** Returns the `--set` values of a command line as `NAME=VALUE`. The last value of a name wins. */
-export function settingsIn(argv: readonly string[]): readonly string[] {
+export function parseSettings(argv: readonly string[]): readonly string[] {
   const given = new Map<string, string>();
   for (const [i, word] of argv.entries()) {
     const pair = argv[i - 1] === '--set' ? word : /^--set=(.*)$/s.exec(word)?.[1];
@@ -37,12 +37,12 @@ export function settingsIn(argv: readonly string[]): readonly string[] {
 }
 
 /** Formats the value of an option in the manifest, or `?` if it is missing. */
-export function optionOf(config: Manifest['config'], name: string): string {
+export function formatOption(config: Manifest['config'], name: string): string {
   const value = config[name];
   if (value === undefined || value === null) return '?';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-export function quoted(word: string): string {
+export function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

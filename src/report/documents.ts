@@ -52,12 +52,12 @@ async function readDocument<T>(
       ? { document: parsed as T }
       : { missing: `${name} is corrupt: it has no "${lost}"` };
   } catch (error) {
-    return { missing: `${name} is corrupt: ${reasonOf(error)}` };
+    return { missing: `${name} is corrupt: ${describeReadError(error)}` };
   }
 }
 
 /** Describes an error without its path, so that reports do not depend on their location. */
-export function reasonOf(error: unknown): string {
+export function describeReadError(error: unknown): string {
   if (error instanceof UserError) return error.why;
   if (error instanceof Error && 'code' in error && typeof error.code === 'string') {
     return error.code;

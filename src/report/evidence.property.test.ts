@@ -20,9 +20,9 @@ import {
 import { explainDocument } from './failure/document.ts';
 import { explainFile } from './failure/files.ts';
 import { MinimalHistory } from './failure/minimal-history.ts';
-import { timelineOf } from './failure/timeline.ts';
+import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
-import { shortened } from './markdown.ts';
+import { truncate } from './markdown.ts';
 import { readForPage } from './html/history-pass.ts';
 import type { RunRecord } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
@@ -91,7 +91,7 @@ function checkStaleRead(stale: ReportedStaleRead, facts: RecordedFacts): void {
   checkOperation(stale.read, facts);
   checkOperation(stale.overwrittenBy, facts);
   checkFaults(stale.duringFaults, stale.read, facts);
-  facts.checkSentence(stale.sentence, stale.read.key);
+  facts.checkExplanation(stale.sentence, stale.read.key);
   if (stale.overwrittenBy.id < 0) return expect(stale.staleByNs).toBeNull();
   const [write, read] = [facts.at(stale.overwrittenBy.line), facts.at(stale.read.line)];
   expect(precedes(write, read)).toBe(true);
@@ -109,7 +109,7 @@ function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
   for (const stale of staleReads) checkStaleRead(stale, facts);
   // The explanations of the kubernetes model have their own tests.
   if (facts.recording.model.name !== 'kubernetes') {
-    facts.checkSentence(failure.sentence, failure.key);
+    facts.checkExplanation(failure.sentence, failure.key);
   }
   const culprit = facts.at(couldNotPlace.line);
   for (const { operation, rejection } of stuck.concurrent) {
@@ -193,7 +193,7 @@ function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
 function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
   const operations = failure.counterexample?.operations ?? [];
   if (operations.length === 0) return;
-  const timeline = timelineOf(operations, failure.couldNotPlace.id);
+  const timeline = buildTimeline(operations, failure.couldNotPlace.id);
   // A width of 0 replaces each label with the bar's number.
   const bars = timelineText(timeline, 0).flatMap((line) => [
     ...line.matchAll(/[|(]#(\d+)[ ~]*([|)>])/g),
@@ -335,7 +335,7 @@ function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
     const faults = facts.faultTexts(recorded);
     const during = faults.length === 0 ? 'no fault was active' : `during ${faults.join(' and ')}`;
     // The summary shortens a long list.
-    expect([during, shortened(during)]).toContain(statedFaults);
+    expect([during, truncate(during)]).toContain(statedFaults);
     expect(claims).toEqual({
       node: recorded.end?.servedBy ?? recorded.begin.node,
       description: facts.description(recorded),

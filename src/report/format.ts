@@ -7,7 +7,7 @@ export interface ReportOptions {
   /** Whether to write `report.html`. Default: true. */
   readonly html?: boolean;
   /** The default of each option in `manifest.json`, so that the page can show changes. */
-  readonly usualSettings?: Readonly<Record<string, Json>>;
+  readonly defaultSettings?: Readonly<Record<string, Json>>;
 }
 
 /** A report file derived from a run directory. Its bytes do not depend on the location. */

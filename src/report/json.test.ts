@@ -1,23 +1,23 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { withAnomalies } from './anomalies.ts';
+import { addAnomalies } from './anomalies.ts';
 import { reportJson } from './json.ts';
 import { listRuns } from './list.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun } from './testing/sample-run.ts';
 
 /** Lists each path of a JSON document with the types found there. */
-function shapeOf(value: unknown, place: string = '$'): readonly string[] {
+function listShape(value: unknown, jsonPath: string = '$'): readonly string[] {
   if (Array.isArray(value)) {
     return value.length === 0
-      ? [`${place}: []`]
-      : [...new Set(value.flatMap((item: unknown) => shapeOf(item, `${place}[]`)))];
+      ? [`${jsonPath}: []`]
+      : [...new Set(value.flatMap((item: unknown) => listShape(item, `${jsonPath}[]`)))];
   }
-  if (value === null) return [`${place}: null`];
-  if (typeof value !== 'object') return [`${place}: ${typeof value}`];
+  if (value === null) return [`${jsonPath}: null`];
+  if (typeof value !== 'object') return [`${jsonPath}: ${typeof value}`];
   const fields = Object.entries(value);
-  if (fields.length === 0) return [`${place}: {}`];
-  return fields.flatMap(([name, field]) => shapeOf(field, `${place}.${name}`));
+  if (fields.length === 0) return [`${jsonPath}: {}`];
+  return fields.flatMap(([name, field]) => listShape(field, `${jsonPath}.${name}`));
 }
 
 test('the fields and types of the --json documents match the golden file', async () => {
@@ -49,17 +49,17 @@ test('the fields and types of the --json documents match the golden file', async
       },
     },
   });
-  const record = await withAnomalies(await readRunRecord(run.paths.root));
+  const record = await addAnomalies(await readRunRecord(run.paths.root));
   const report: unknown = JSON.parse(JSON.stringify(reportJson(record, ['junit.xml'])));
   const list: unknown = JSON.parse(
     JSON.stringify(await listRuns(join(run.paths.root, '../..'), 5)),
   );
   const shape = [
     'report (run: without files and missing)',
-    ...shapeOf(report),
+    ...listShape(report),
     '',
     'ls',
-    ...shapeOf(list),
+    ...listShape(list),
   ];
   await expect(`${shape.join('\n')}\n`).toMatchFileSnapshot(
     join(import.meta.dirname, 'testdata/json-shape.txt'),

@@ -8,7 +8,7 @@ import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statist
 import { meaningOfExit } from './text/exit.ts';
 import type { RunFacts, RunRecord } from './record.ts';
 import { thresholdsOf } from './thresholds.ts';
-import { published } from '../results/nothing-proved.ts';
+import { toPublishedVerdict } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 /**
@@ -115,7 +115,7 @@ export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
     interrupted: outcome?.interrupted ?? false,
     endedEarly: outcome?.endedEarly ?? null,
     ...identity,
-    verdict: verdict === undefined ? null : published(verdict),
+    verdict: verdict === undefined ? null : toPublishedVerdict(verdict),
     statistics: statistics ?? null,
     load: load ?? null,
     thresholds: thresholdsOf(statistics),

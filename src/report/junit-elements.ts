@@ -1,4 +1,4 @@
-import { printable, shortened } from './markdown.ts';
+import { sanitizeLine, truncate } from './markdown.ts';
 import type { XmlElement } from './xml.ts';
 
 const NAME_MAX = 200;
@@ -34,7 +34,7 @@ export interface Suite {
 }
 
 /** The attributes that all test suites of one file share. */
-export interface SuiteFacts {
+export interface SuiteAttributes {
   /** A dotted name such as `gong.raft.register`. */
   readonly packageName: string;
   /** The start time, in ISO 8601 format and UTC. */
@@ -47,7 +47,7 @@ export interface SuiteFacts {
 export function suiteElement(
   { name, seconds, cases }: Suite,
   id: number,
-  { packageName, startedAt, properties }: SuiteFacts,
+  { packageName, startedAt, properties }: SuiteAttributes,
 ): XmlElement {
   const count = (type: TestCase['result']['type']): number =>
     cases.filter(({ result }) => result.type === type).length;
@@ -74,7 +74,7 @@ export function suiteElement(
           .filter(([, value]) => value !== undefined)
           .map(([key, value]) => ({
             name: 'property',
-            attributes: { name: key, value: printable(shortened(String(value))) },
+            attributes: { name: key, value: sanitizeLine(truncate(String(value))) },
           })),
       },
       ...cases.map((each) => caseElement(each, `${packageName}.${name}`)),
@@ -85,16 +85,16 @@ export function suiteElement(
 }
 
 function caseElement({ name, result }: TestCase, classname: string): XmlElement {
-  const attributes = { name: token(name), classname, time: '0.000' };
+  const attributes = { name: toXmlToken(name), classname, time: '0.000' };
   if (result.type === 'passed') return { name: 'testcase', attributes };
-  const message = printable(shortened(result.message, DETAILS_MAX));
+  const message = sanitizeLine(truncate(result.message, DETAILS_MAX));
   if (result.type === 'skipped') {
     // The message is element text, because an older schema allows no attribute here.
     const skipped = { name: 'skipped', text: message };
     return { name: 'testcase', attributes, children: [skipped] };
   }
   const { type, kind, details = [result.message] } = result;
-  const lines = details.map((line) => printable(shortened(line, DETAILS_MAX)));
+  const lines = details.map((line) => sanitizeLine(truncate(line, DETAILS_MAX)));
   return {
     name: 'testcase',
     attributes,
@@ -103,7 +103,7 @@ function caseElement({ name, result }: TestCase, classname: string): XmlElement 
 }
 
 /** Converts text to a length-limited XML token: one trimmed line with single spaces. */
-export function token(text: string): string {
-  const words = printable(shortened(text, NAME_MAX)).replaceAll(/\s+/g, ' ').trim();
-  return words === '' ? '?' : words;
+export function toXmlToken(text: string): string {
+  const normalized = sanitizeLine(truncate(text, NAME_MAX)).replaceAll(/\s+/g, ' ').trim();
+  return normalized === '' ? '?' : normalized;
 }

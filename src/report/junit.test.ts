@@ -4,12 +4,12 @@ import { validateXML } from 'xmllint-wasm';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { junitXml } from './junit.ts';
 import { readRunRecord, type RunRecord } from './record.ts';
-import { objections, SCHEMAS } from './testing/junit-schemas.ts';
-import { NASTY, sampleRun, type SampleParts } from './testing/sample-run.ts';
+import { validateJunit, SCHEMAS } from './testing/junit-schemas.ts';
+import { HOSTILE_TEXT, sampleRun, type SampleOptions } from './testing/sample-run.ts';
 import { writeXml } from './xml.ts';
 
-async function recordOf(parts: SampleParts): Promise<RunRecord> {
-  using run = await sampleRun(parts);
+async function recordOf(options: SampleOptions): Promise<RunRecord> {
+  using run = await sampleRun(options);
   return await readRunRecord(run.paths.root);
 }
 
@@ -18,13 +18,13 @@ const count = (xml: string, pattern: RegExp): number => [...xml.matchAll(pattern
 test('both JUnit schemas reject an invalid document', async () => {
   const record = await recordOf({});
   const broken = junitXml(record).replaceAll('tests=', 'test=');
-  const found = await objections(broken);
+  const found = await validateJunit(broken);
   for (const name of SCHEMAS) expect(found.some((line) => line.startsWith(name))).toBe(true);
 });
 
 test('the JUnit file of a passed run is valid and has only passing test cases', async () => {
   const xml = junitXml(await recordOf({}));
-  expect(await objections(xml)).toEqual([]);
+  expect(await validateJunit(xml)).toEqual([]);
   expect(xml).not.toMatch(/<(failure|error|skipped)\b/);
   expect(xml).toContain('name="keys that hold, 1 to 2"');
   expect(xml).toContain('name="overlap"');
@@ -32,7 +32,7 @@ test('the JUnit file of a passed run is valid and has only passing test cases', 
 
 test('a failed key has its own test case with explanation, operation, node and fault', async () => {
   const xml = junitXml(await recordOf({ isStale: true }));
-  expect(await objections(xml)).toEqual([]);
+  expect(await validateJunit(xml)).toEqual([]);
   const failure = /<testcase name="key k1"[\s\S]*?<\/testcase>/.exec(xml)?.[0] ?? '';
   expect(failure).toMatch(/message="read of key k1 .*n1/);
   expect(failure).toContain('operation: read of k1 → 1, line 6 of history.jsonl');
@@ -44,17 +44,24 @@ test('a failed key has its own test case with explanation, operation, node and f
 test('sanity checks, thresholds, node exits and errors become test cases with valid XML', async () => {
   const { exits: _none, ...record } = await recordOf({
     isStale: true,
-    key: NASTY,
-    gateFailures: [{ gate: 'fault-1-election', sentence: NASTY }],
+    key: HOSTILE_TEXT,
+    gateFailures: [{ gate: 'fault-1-election', sentence: HOSTILE_TEXT }],
     thresholds: [
-      { text: 'p99(read) < 50ms', value: 1, shown: NASTY, limit: 1, unit: 'ns', kept: false },
+      {
+        text: 'p99(read) < 50ms',
+        value: 1,
+        shown: HOSTILE_TEXT,
+        limit: 1,
+        unit: 'ns',
+        kept: false,
+      },
       { text: 'ok(read) > 9%', value: 1, shown: 'ok', limit: 1, unit: 'ratio', kept: true },
     ],
-    outcome: { exit: 1, errors: [{ code: 'GONG-E034', what: NASTY, why: NASTY }] },
+    outcome: { exit: 1, errors: [{ code: 'GONG-E034', what: HOSTILE_TEXT, why: HOSTILE_TEXT }] },
   });
   const exits = [{ node: 'n3', code: null, signal: 'SIGSEGV', atNs: 3e9 }];
   const xml = junitXml({ ...record, exits });
-  expect(await objections(xml)).toEqual([]);
+  expect(await validateJunit(xml)).toEqual([]);
   expect(xml).toMatch(/<testcase name="fault-1-election"[^>]*>\s*<failure/);
   expect(xml).toMatch(/<testcase name="p99\(read\) &lt; 50ms"[^>]*>\s*<failure/);
   expect(xml).toMatch(/<testcase name="ok\(read\) &gt; 9%"[^>]*\/>/);
@@ -68,9 +75,9 @@ test('a node crash is a JUnit failure with its last log lines, unless a fault ex
   const { exits: _none, ...record } = await recordOf({ outcome: { exit: 6 } });
   const crash = { node: 'n3', code: 2, signal: null, atNs: 3e9, finding: NODE_CRASHED };
   const explained = { ...crash, finding: undefined, explainedBy: 'exec:./cut.sh' };
-  const exits = [{ ...crash, lastLines: ['panic: <no> ]]>', NASTY] }, explained as never];
+  const exits = [{ ...crash, lastLines: ['panic: <no> ]]>', HOSTILE_TEXT] }, explained as never];
   const xml = junitXml({ ...record, exits });
-  expect(await objections(xml)).toEqual([]);
+  expect(await validateJunit(xml)).toEqual([]);
   expect(count(xml, /<(failure|error)\b/g)).toBe(1);
   expect(xml).toMatch(/<failure message="node n3 [^"]* exit 2" type="node-crashed">[^<]*panic/);
 });
@@ -88,7 +95,7 @@ test('a run with very many keys gives a bounded number of test cases that count 
   });
   const keys = { total: 110_000, valid: 108_000, invalid: 1_100, unknown: 900 };
   const xml = junitXml({ ...record, verdict: { ...verdict, failures, unknown, keys } });
-  expect(await objections(xml)).toEqual([]);
+  expect(await validateJunit(xml)).toEqual([]);
   expect(count(xml, /<testcase /g)).toBeLessThan(1_000);
   expect(xml).toContain('1000 more keys are not linearizable');
   expect(xml).toContain('700 more keys were not decided');
@@ -108,7 +115,7 @@ test('a known violation is skipped with its reason, and an expired entry fails',
     reason: 'reads of a cut-off leader',
     expires: '2026-12-31',
   } as const;
-  const applied = (isExpired: boolean): Partial<SampleParts> => ({
+  const applied = (isExpired: boolean): Partial<SampleOptions> => ({
     outcome: {
       exit: isExpired ? 1 : 0,
       expectations: {
@@ -121,11 +128,11 @@ test('a known violation is skipped with its reason, and an expired entry fails',
     },
   });
   const known = junitXml(await recordOf({ isStale: true, ...applied(false) }));
-  expect(await objections(known)).toEqual([]);
+  expect(await validateJunit(known)).toEqual([]);
   expect(known).toMatch(/name="key k1"[^>]*>\s*<skipped>known until 2026-12-31: reads of/);
   expect(known).not.toContain('<failure');
   const expired = junitXml(await recordOf({ isStale: true, ...applied(true) }));
-  expect(await objections(expired)).toEqual([]);
+  expect(await validateJunit(expired)).toEqual([]);
   expect(expired).toMatch(/name="key k1"[^>]*>\s*<failure/);
   expect(expired).toContain('expired on 2026-12-31');
 });

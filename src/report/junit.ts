@@ -3,41 +3,41 @@ import { NODE_CRASHED } from '../results/cluster-log.ts';
 
 import { countAnomaly, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
-import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
-import { describeApplied, describeExpectation, excuseOf } from './known-failures.ts';
+import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
+import { describeApplied, describeExpectation, findExcuse } from './known-failures.ts';
 import {
   type Failed,
   type Passed,
   type Skipped,
   type Suite,
   suiteElement,
-  type SuiteFacts,
+  type SuiteAttributes,
   type TestCase,
-  token,
+  toXmlToken,
 } from './junit-elements.ts';
 import type { ReportFormat } from './format.ts';
-import { writeWhole } from '../results/whole-file.ts';
+import { writeAtomically } from '../results/atomic-file.ts';
 import { formatProgram } from '../results/program.ts';
 import type { RunRecord } from './record.ts';
-import { optionOf } from './command-line.ts';
+import { formatOption } from './command-line.ts';
 import { thresholdsOf } from './thresholds.ts';
 import { writeXml } from './xml.ts';
-import { type Culprit, type JudgeVerdict, culprits } from '../results/verdict.ts';
-import { anomalySentence, type RunIsolation } from '../results/run-isolation.ts';
-import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
+import { type Culprit, type JudgeVerdict, findCulprits } from '../results/verdict.ts';
+import { formatAnomaly, type RunIsolation } from '../results/run-isolation.ts';
+import { explainEdges, summarizeIsolation, formatTransactions } from './isolation/wording.ts';
 import { describeViolationSite, keyName } from './text/run-details.ts';
 
 /** Valid keys are grouped into test cases of this size, or larger if there are very many. */
 const KEYS_PER_CASE = 100;
 const KEY_CASES_MAX = 500;
 /** The maximum number of failed or undecided keys that get their own test case. */
-const OWN_CASES_MAX = 200;
+const NAMED_KEYS_MAX = 200;
 
 const PASSED: Passed = { type: 'passed' };
 
 export const junit: ReportFormat = {
   name: 'junit.xml',
-  write: (path, record) => writeWhole(path, junitXml(record)),
+  write: (path, record) => writeAtomically(path, junitXml(record)),
 };
 
 /**
@@ -55,7 +55,7 @@ export function junitXml(record: RunRecord): string {
     expectationSuite(record),
     runSuite(record),
   ].filter(({ cases }) => cases.length > 0);
-  const facts = factsOf(record);
+  const facts = suiteAttributes(record);
   return writeXml({
     name: 'testsuites',
     children: suites.map((suite, id) => suiteElement(suite, id, facts)),
@@ -69,11 +69,11 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
     const cases = isolationCases(verdict.transactions, outcome?.expectations?.excuses === true);
     return { name: 'isolation', seconds: verdict.elapsedNs / 1e9, cases };
   }
-  const all = culprits(verdict);
-  const failed = all.slice(0, OWN_CASES_MAX).map((culprit): TestCase => {
+  const all = findCulprits(verdict);
+  const failed = all.slice(0, NAMED_KEYS_MAX).map((culprit): TestCase => {
     const failure = verdict.failures.find(({ key }) => key === culprit.key);
     const excuse =
-      failure === undefined ? undefined : excuseOf(outcome?.expectations ?? null, failure);
+      failure === undefined ? undefined : findExcuse(outcome?.expectations ?? null, failure);
     const known = excuse === undefined ? '' : `known until ${excuse.expires}: ${excuse.reason}; `;
     const result: Failed | Skipped =
       excuse === undefined
@@ -92,7 +92,7 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
         : { type: 'failure', kind: 'linearizable', message },
     });
   }
-  const cases = [...failed, ...undecided(verdict), ...validGroups(verdict)];
+  const cases = [...failed, ...undecidedCases(verdict), ...validGroups(verdict)];
   return { name, seconds: verdict.elapsedNs / 1e9, cases };
 }
 
@@ -101,8 +101,8 @@ function violation(culprit: Culprit): Failed {
   return { type: 'failure', kind: 'linearizable', message: culprit.sentence, details };
 }
 
-function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
-  const cases = unknown.slice(0, OWN_CASES_MAX).map(({ key, reason, operations }): TestCase => {
+function undecidedCases({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
+  const cases = unknown.slice(0, NAMED_KEYS_MAX).map(({ key, reason, operations }): TestCase => {
     const message = `not decided (${reason}), ${operations} operations`;
     return { name: keyName(key), result: { type: 'error', kind: 'unknown', message } };
   });
@@ -137,10 +137,10 @@ function validGroups({ keys, completed, valid }: JudgeVerdict): readonly TestCas
 }
 
 function crashSuite({ exits }: RunRecord): Suite {
-  const { told, more } = crashesOf(exits);
-  const cases = told.map(({ node, sentence, lastLines = [] }, i): TestCase => {
-    const details = [sentence, ...lastLines];
-    const result: Failed = { type: 'failure', kind: NODE_CRASHED, message: sentence, details };
+  const { listed, more } = summarizeCrashes(exits);
+  const cases = listed.map(({ node, description, lastLines = [] }, i): TestCase => {
+    const details = [description, ...lastLines];
+    const result: Failed = { type: 'failure', kind: NODE_CRASHED, message: description, details };
     return { name: `node ${node} crashed (${i + 1})`, result };
   });
   if (more > 0) {
@@ -213,10 +213,10 @@ function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): 
   return { name: 'run', seconds, cases };
 }
 
-function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
+function suiteAttributes({ manifest, outcome, verdict }: RunRecord): SuiteAttributes {
   const packageName = ['gong', manifest?.target, manifest?.workload]
     .filter((part) => part !== undefined)
-    .map((part) => token(part))
+    .map((part) => toXmlToken(part))
     .join('.');
   const properties = {
     'planted-bug': manifest?.plantedBug,
@@ -227,7 +227,7 @@ function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
     isolation: manifest?.isolation,
     'strongest-isolation': verdict?.transactions?.strongest.join(' ') || undefined,
     anomalies: outcome?.anomalies?.map(countAnomaly).join(', ') || undefined,
-    nemesis: manifest === undefined ? undefined : optionOf(manifest.config, 'nemesis'),
+    nemesis: manifest === undefined ? undefined : formatOption(manifest.config, 'nemesis'),
     gong: manifest?.gong,
     exit: outcome === undefined ? undefined : `${outcome.exit} ${meaningOfExit(outcome.exit)}`,
   };
@@ -244,11 +244,15 @@ function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCa
   const { isolation, anomalies, valid } = result;
   const found = anomalies.map((anomaly): TestCase => {
     const { name, isAllowed } = anomaly;
-    const message = anomalySentence(anomaly);
+    const message = formatAnomaly(anomaly);
     if (isAllowed)
       return { name: `${name}, which ${isolation} allows`, result: { type: 'passed' } };
     if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
-    const details = [...sentencesOf(anomaly), ...transactionsOf(anomaly), ...summaryOf(result)];
+    const details = [
+      ...explainEdges(anomaly),
+      ...formatTransactions(anomaly),
+      ...summarizeIsolation(result),
+    ];
     return { name, result: { type: 'failure', kind: 'isolation', message, details } };
   });
   return valid === false ? found : [{ name: isolation, result: levelResult(result) }, ...found];
@@ -256,7 +260,7 @@ function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCa
 
 function levelResult(result: RunIsolation): TestCase['result'] {
   if (result.valid === 'unknown') {
-    return { type: 'error', kind: 'unknown', message: summaryOf(result).join('; ') };
+    return { type: 'error', kind: 'unknown', message: summarizeIsolation(result).join('; ') };
   }
   if (result.completed > 0) return { type: 'passed' };
   return { type: 'error', kind: 'proved-nothing', message: 'no transaction committed' };

@@ -8,7 +8,7 @@ import type {
 import type { ReportedFailure } from '../results/verdict.ts';
 
 /** Returns the entry that excuses a failed key, if all of the key's violations are known. */
-export function excuseOf(
+export function findExcuse(
   applied: AppliedExpectations | null | undefined,
   failure: ReportedFailure,
 ): Expectation | undefined {

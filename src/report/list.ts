@@ -8,7 +8,7 @@ import { SIM_SUITE } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { meaningOfExit } from './text/exit.ts';
-import { settingsIn } from './command-line.ts';
+import { parseSettings } from './command-line.ts';
 import { readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA, type ListedRun, type ListJson } from './json.ts';
 
@@ -22,18 +22,18 @@ const TAIL_BYTES = 256 * 1024;
  * @param limit - the maximum number of runs to read
  */
 export async function listRuns(resultsDir: string, limit: number): Promise<ListJson> {
-  const directories = await runDirectories(resultsDir);
+  const directories = await listRunDirectories(resultsDir);
   const runs: ListedRun[] = [];
-  for (const directory of directories.slice(0, limit)) runs.push(await readListed(directory));
+  for (const directory of directories.slice(0, limit)) runs.push(await readListedRun(directory));
   return { schema: JSON_SCHEMA, runs, total: directories.length };
 }
 
 /** Returns the `<suite>/<utc>-<seed>` directories, newest first. */
-export async function runDirectories(resultsDir: string): Promise<readonly string[]> {
+export async function listRunDirectories(resultsDir: string): Promise<readonly string[]> {
   const found: { readonly name: string; readonly path: string }[] = [];
-  for (const suite of await directoriesIn(resultsDir)) {
+  for (const suite of await listSubdirectories(resultsDir)) {
     if (suite === SIM_SUITE) continue;
-    for (const name of await directoriesIn(join(resultsDir, suite))) {
+    for (const name of await listSubdirectories(join(resultsDir, suite))) {
       const path = join(resultsDir, suite, name);
       if (isRun(path)) found.push({ name, path });
     }
@@ -43,13 +43,13 @@ export async function runDirectories(resultsDir: string): Promise<readonly strin
 }
 
 /** Lists subdirectories without links such as `latest`. An unreadable directory is empty. */
-async function directoriesIn(path: string): Promise<readonly string[]> {
+async function listSubdirectories(path: string): Promise<readonly string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
 /** Every run directory contains at least one of these files. */
-const FILES_OF_A_RUN = ((): readonly string[] => {
+const RUN_MARKER_FILES = ((): readonly string[] => {
   const { manifest, history, cluster } = runPaths('');
   return [manifest, history, cluster];
 })();
@@ -57,7 +57,7 @@ const FILES_OF_A_RUN = ((): readonly string[] => {
 /** The check is synchronous, because tens of thousands of promises would take seconds. */
 function isRun(directory: string): boolean {
   try {
-    return FILES_OF_A_RUN.some(
+    return RUN_MARKER_FILES.some(
       (name) => statSync(join(directory, name), { throwIfNoEntry: false })?.isFile() === true,
     );
   } catch {
@@ -66,7 +66,7 @@ function isRun(directory: string): boolean {
   }
 }
 
-export async function readListed(directory: string): Promise<ListedRun> {
+export async function readListedRun(directory: string): Promise<ListedRun> {
   const paths = runPaths(directory);
   const manifest: Manifest | undefined = await readManifest(paths.manifest).catch(() => undefined);
   const verdict = (await readVerdict(paths)).document;
@@ -86,7 +86,7 @@ export async function readListed(directory: string): Promise<ListedRun> {
     plantedBug: manifest?.plantedBug ?? null,
     nodes: manifest?.nodes ?? null,
     nemesis: typeof nemesis === 'string' ? nemesis : null,
-    set: settingsIn(manifest?.argv ?? []),
+    set: parseSettings(manifest?.argv ?? []),
     okPerSecond: statistics?.okPerSecond ?? null,
     p99Ns: statistics === undefined ? null : okP99Ns(statistics),
     durationNs: statistics === undefined ? null : statistics.endNs - statistics.startNs,

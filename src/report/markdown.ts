@@ -4,9 +4,9 @@ import { formatTable } from './text/table.ts';
 const TEXT_MAX = 400;
 
 /** Escapes untrusted text into one line without Markdown, HTML or control characters. */
-export function plain(text: string): string {
+export function escapeMarkdown(text: string): string {
   return (
-    printable(shortened(text))
+    sanitizeLine(truncate(text))
       .replaceAll(/[\\`*[\]|~]/g, String.raw`\$&`)
       // An underscore between letters has no meaning in Markdown.
       .replaceAll(/(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])/g, String.raw`\_`)
@@ -16,8 +16,8 @@ export function plain(text: string): string {
 }
 
 /** Wraps lines in a code fence that is longer than any backtick run inside them. */
-export function fenced(lines: readonly string[], language: string = 'text'): readonly string[] {
-  const safe = lines.map((line) => printable(shortened(line, TEXT_MAX * 5)));
+export function codeBlock(lines: readonly string[], language: string = 'text'): readonly string[] {
+  const safe = lines.map((line) => sanitizeLine(truncate(line, TEXT_MAX * 5)));
   const longest = Math.max(2, ...safe.flatMap((line) => fencesIn(line)));
   const fence = '`'.repeat(longest + 1);
   return [`${fence}${language}`, ...safe, fence];
@@ -28,11 +28,11 @@ function fencesIn(line: string): readonly number[] {
 }
 
 /** Formats a Markdown table that is also aligned as plain text, with numbers on the right. */
-export function table(
+export function markdownTable(
   header: readonly string[],
   rows: readonly (readonly string[])[],
 ): readonly string[] {
-  const cells = [header, ...rows].map((row) => row.map(plain));
+  const cells = [header, ...rows].map((row) => row.map(escapeMarkdown));
   const rule = header.map((_, column) => {
     const width = Math.max(3, ...cells.map((row) => row[column]?.length ?? 0));
     return (column === 0 ? '' : ':').padStart(width, '-');
@@ -42,14 +42,14 @@ export function table(
 }
 
 /** Truncates text and notes how many characters were removed. */
-export function shortened(text: string, lengthMax: number = TEXT_MAX): string {
+export function truncate(text: string, lengthMax: number = TEXT_MAX): string {
   return text.length <= lengthMax
     ? text
     : `${text.slice(0, lengthMax).toWellFormed()}… (${text.length - lengthMax} more)`;
 }
 
 /** Replaces line breaks with spaces, and control and bidirectional characters with U+FFFD. */
-export function printable(text: string): string {
+export function sanitizeLine(text: string): string {
   return (
     text
       .toWellFormed()

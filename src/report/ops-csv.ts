@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stringify } from 'csv-stringify/sync';
 import { type HistoryEvent, JsonlReader } from '../../checker/index.ts';
-import { writeWholeFrom } from '../results/whole-file.ts';
+import { streamAtomically } from '../results/atomic-file.ts';
 import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 
@@ -64,20 +64,20 @@ export async function writeOpsCsv(
     yield stringify([[...COLUMNS, ...title]]);
     for await (const chunk of createReadStream(history, { highWaterMark: CHUNK_BYTES })) {
       const { events, error } = reader.push(chunk as Uint8Array);
-      yield csv(rowsOf(events, pending));
+      yield csv(completeRows(events, pending));
       if (error === undefined) continue;
       problem = `history.jsonl, line ${error.line}: ${error.message}`;
       break;
     }
-    if (problem === undefined) yield csv(rowsOf(reader.end().events, pending));
+    if (problem === undefined) yield csv(completeRows(reader.end().events, pending));
     yield csv([...pending.values()].map((invoke) => row(invoke, undefined)));
   }
-  await writeWholeFrom(path, text());
+  await streamAtomically(path, text());
   return problem;
 }
 
 /** Returns the rows of the operations that these events complete, and updates `pending`. */
-function rowsOf(events: readonly HistoryEvent[], pending: Map<number, HistoryEvent>): Row[] {
+function completeRows(events: readonly HistoryEvent[], pending: Map<number, HistoryEvent>): Row[] {
   const rows: Row[] = [];
   for (const event of events) {
     if (event.process === 'nemesis') continue;

@@ -13,8 +13,13 @@ import { type Manifest, readManifest } from '../results/manifest.ts';
 import { type RunPaths, runPaths } from '../results/paths.ts';
 import type { LoadReport } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
-import { readStatistics, readVerdict, reasonOf, type StoredStatistics } from './documents.ts';
-import { withRecordedOutcomes } from './recorded-outcomes.ts';
+import {
+  readStatistics,
+  readVerdict,
+  describeReadError,
+  type StoredStatistics,
+} from './documents.ts';
+import { restoreRecordedOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 /** The results of a run, as known at its end or read back from its directory. */
@@ -62,7 +67,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     });
   }
   const manifest = await readManifest(manifestPath).catch((error: unknown) => {
-    missing.push(`manifest.json cannot be read: ${reasonOf(error)}`);
+    missing.push(`manifest.json cannot be read: ${describeReadError(error)}`);
     return undefined;
   });
   if (!existsSync(manifestPath) && !existsSync(cluster) && existsSync(join(directory, SCHEDULE))) {
@@ -94,8 +99,8 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     paths,
     manifest,
     historyBytes,
-    verdict: verdict.document && (await withRecordedOutcomes(verdict.document, history)),
-    ...measuredOf(statistics.document),
+    verdict: verdict.document && (await restoreRecordedOutcomes(verdict.document, history)),
+    ...splitStatistics(statistics.document),
     ...log,
     missing,
   };
@@ -106,7 +111,9 @@ export function wasHistoryRemoved({ history, verdict }: RunPaths): boolean {
   return !existsSync(history) && existsSync(verdict);
 }
 
-function measuredOf(stored: StoredStatistics | undefined): Pick<RunFacts, 'statistics' | 'load'> {
+function splitStatistics(
+  stored: StoredStatistics | undefined,
+): Pick<RunFacts, 'statistics' | 'load'> {
   if (stored === undefined) return { statistics: undefined, load: undefined };
   const { load, ...statistics } = stored;
   return { statistics, load };
@@ -139,7 +146,7 @@ async function readCluster(path: string, missing: string[]): Promise<ClusterFact
       missing.push('cluster.jsonl has no outcome: Gong was terminated before the run finished');
     }
   } catch (error) {
-    missing.push(`cluster.jsonl cannot be read completely: ${reasonOf(error)}`);
+    missing.push(`cluster.jsonl cannot be read completely: ${describeReadError(error)}`);
   }
   return { faults: [...faults.values()], gateFailures: [...gates.values()], exits, outcome };
 }

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { writeJsonlLine, type HistoryEvent, type Json } from '../../checker/index.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
-import type { JudgeVerdict, ReportedPart } from '../results/verdict.ts';
+import type { JudgeVerdict, CounterexampleOperation } from '../results/verdict.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun, type SampleRun } from './testing/sample-run.ts';
 import { explain } from './text/verdict.ts';
@@ -32,7 +32,7 @@ async function storeWithoutOutcomes({ paths }: SampleRun, text: string): Promise
   const { verdict } = await judgeFile(paths.history);
   const unknown = { outcome: 'info', output: null, returnTime: null };
   const description = 'write 6 (outcome unknown)';
-  const stored = JSON.stringify(verdict, (_, value: Partial<ReportedPart> | null) =>
+  const stored = JSON.stringify(verdict, (_, value: Partial<CounterexampleOperation> | null) =>
     value?.isWeak === true
       ? { ...value, ...unknown, description, recordedReturnIndex: undefined }
       : value,

@@ -1,7 +1,7 @@
 import { MODELS, type HistoryEvent, type Model } from '../../checker/index.ts';
-import { historyEvents } from '../analysis/histories/events.ts';
+import { streamHistoryEvents } from '../analysis/histories/events.ts';
 import { UserError } from '../lib/user-error.ts';
-import type { JudgeVerdict, ReportedPart } from '../results/verdict.ts';
+import type { JudgeVerdict, CounterexampleOperation } from '../results/verdict.ts';
 
 /**
  * Corrects a stored verdict that has no `recordedReturnIndex`. Such a verdict gives every weak
@@ -11,7 +11,7 @@ import type { JudgeVerdict, ReportedPart } from '../results/verdict.ts';
  *
  * @param history - path of the history of the run; it may be missing or damaged
  */
-export async function withRecordedOutcomes(
+export async function restoreRecordedOutcomes(
   verdict: JudgeVerdict,
   history: string,
 ): Promise<JudgeVerdict> {
@@ -20,7 +20,7 @@ export async function withRecordedOutcomes(
   if (ids.size === 0) return verdict;
   const completions = await readCompletions(history, ids);
   const model = MODELS.get(verdict.model);
-  const correct = (part: ReportedPart): readonly ReportedPart[] => {
+  const correct = (part: CounterexampleOperation): readonly CounterexampleOperation[] => {
     if (!lacksOutcome(part)) return [part];
     const completion = completions.get(part.id);
     if (completion === undefined || model === undefined) return [];
@@ -39,7 +39,7 @@ export async function withRecordedOutcomes(
   return { ...verdict, failures };
 }
 
-function lacksOutcome({ isWeak, isOwn, recordedReturnIndex }: ReportedPart): boolean {
+function lacksOutcome({ isWeak, isOwn, recordedReturnIndex }: CounterexampleOperation): boolean {
   return isWeak && !isOwn && recordedReturnIndex === undefined;
 }
 
@@ -51,7 +51,7 @@ async function readCompletions(
   const completions = new Map<number, HistoryEvent | null>();
   const pending = new Map<HistoryEvent['process'], number>();
   try {
-    for await (const events of historyEvents(history)) {
+    for await (const events of streamHistoryEvents(history)) {
       for (const event of events) {
         const id = pending.get(event.process);
         if (id !== undefined) completions.set(id, event);
@@ -67,7 +67,11 @@ async function readCompletions(
   return completions;
 }
 
-function complete(part: ReportedPart, completion: HistoryEvent, model: Model): ReportedPart {
+function complete(
+  part: CounterexampleOperation,
+  completion: HistoryEvent,
+  model: Model,
+): CounterexampleOperation {
   const { index, time: returnTime, value: output, applied = true, servedBy } = completion;
   const result = { outcome: 'ok', output, applied, returnTime } as const;
   const description = model.describe({

@@ -1,19 +1,19 @@
-import { isMeasurable, stalenessOfRun } from '../analysis/staleness/files/run-staleness.ts';
+import { isMeasurable, measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
-import { reasonOf } from './documents.ts';
-import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-bound.ts';
+import { describeReadError } from './documents.ts';
+import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-limit.ts';
 import type { RunRecord } from './record.ts';
 
-export interface MeasuredRun {
+export interface StalenessMeasurement {
   /** Undefined if staleness was not measured. */
   readonly staleness: StalenessReport | undefined;
   readonly problem?: string;
 }
 
-const NOTHING: MeasuredRun = { staleness: undefined };
+const NOT_MEASURED: StalenessMeasurement = { staleness: undefined };
 
 /** Several reports need the staleness, so it is cached per run. */
-const measured = new WeakMap<RunRecord, Promise<MeasuredRun>>();
+const cache = new WeakMap<RunRecord, Promise<StalenessMeasurement>>();
 
 /**
  * Returns whether the reports of a run include staleness. Measuring it loads the whole history into
@@ -24,20 +24,23 @@ export function hasStaleness({ manifest, historyBytes = 0 }: RunRecord): boolean
   return isSmall && manifest !== undefined && isMeasurable(manifest);
 }
 
-export function measuredRun(record: RunRecord): Promise<MeasuredRun> {
-  const known = measured.get(record);
+export function measuredRun(record: RunRecord): Promise<StalenessMeasurement> {
+  const known = cache.get(record);
   if (known !== undefined) return known;
   const measuring = measure(record);
-  measured.set(record, measuring);
+  cache.set(record, measuring);
   return measuring;
 }
 
-async function measure(record: RunRecord): Promise<MeasuredRun> {
+async function measure(record: RunRecord): Promise<StalenessMeasurement> {
   const { manifest, paths } = record;
-  if (manifest === undefined || !hasStaleness(record)) return NOTHING;
+  if (manifest === undefined || !hasStaleness(record)) return NOT_MEASURED;
   try {
-    return { staleness: await stalenessOfRun(paths, manifest) };
+    return { staleness: await measureRunStaleness(paths, manifest) };
   } catch (error) {
-    return { staleness: undefined, problem: `history.jsonl cannot be read: ${reasonOf(error)}` };
+    return {
+      staleness: undefined,
+      problem: `history.jsonl cannot be read: ${describeReadError(error)}`,
+    };
   }
 }

@@ -1,5 +1,5 @@
 import { stringify } from 'csv-stringify/sync';
-import { writeWholeFrom } from '../results/whole-file.ts';
+import { streamAtomically } from '../results/atomic-file.ts';
 import type {
   ReportedCorruptRead,
   ReportedStaleRead,
@@ -34,7 +34,7 @@ const COLUMNS = [
   'broke',
 ] as const;
 
-const ROWS_PER_PIECE = 10_000;
+const ROWS_PER_CHUNK = 10_000;
 
 export const staleCsv: ReportFormat = {
   name: 'stale.csv',
@@ -58,12 +58,12 @@ export async function writeStaleCsv(
   // oxlint-disable-next-line require-await -- the writer requires an async iterable
   async function* text(): AsyncGenerator<string> {
     yield stringify([[...COLUMNS, ...title]]);
-    for (let at = 0; at < reads.length; at += ROWS_PER_PIECE) {
-      const rows = reads.slice(at, at + ROWS_PER_PIECE);
+    for (let at = 0; at < reads.length; at += ROWS_PER_CHUNK) {
+      const rows = reads.slice(at, at + ROWS_PER_CHUNK);
       yield stringify(rows.map((read) => [...row(read), ...mark]));
     }
   }
-  await writeWholeFrom(path, text());
+  await streamAtomically(path, text());
 }
 
 function row(read: ReportedStaleRead | ReportedCorruptRead): readonly (string | number | null)[] {

@@ -2,15 +2,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { githubAnnotations } from './annotations.ts';
-import { StalenessWatch } from '../analysis/statistics/staleness.ts';
+import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
-import { fenced, plain, table } from './markdown.ts';
+import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
 import { readRunRecord, type RunRecord } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
-import { NASTY, type SampleParts, sampleRun } from './testing/sample-run.ts';
+import { HOSTILE_TEXT, type SampleOptions, sampleRun } from './testing/sample-run.ts';
 
-async function recordOf(parts: SampleParts): Promise<RunRecord> {
-  using run = await sampleRun(parts);
+async function recordOf(options: SampleOptions): Promise<RunRecord> {
+  using run = await sampleRun(options);
   return await readRunRecord(run.paths.root);
 }
 
@@ -47,8 +47,8 @@ test('the summary says when nodes ran in containers', async () => {
 });
 
 test('the summary shows staleness per node if the workload recorded it', async () => {
-  const watch = new StalenessWatch();
-  for (const version of [1, 2, 3]) watch.wrote('k', version, version * 1e9);
+  const watch = new StalenessTracker();
+  for (const version of [1, 2, 3]) watch.recordWrite('k', version, version * 1e9);
   watch.read({ key: 'k', version: 3, node: 'n1', invokedNs: 4e9 });
   watch.read({ key: 'k', version: 1, node: 'n2', invokedNs: 4e9 });
   const record = await recordOf({});
@@ -76,7 +76,11 @@ test('the table in the golden summary is aligned and narrower than 100 columns',
 
 test('the summary escapes Markdown, HTML and terminal sequences from the history', async () => {
   const summary = summaryMarkdown(
-    await recordOf({ isStale: true, key: NASTY, gateFailures: [{ gate: 'g', sentence: NASTY }] }),
+    await recordOf({
+      isStale: true,
+      key: HOSTILE_TEXT,
+      gateFailures: [{ gate: 'g', sentence: HOSTILE_TEXT }],
+    }),
   );
   // Code blocks are removed, because only the fence has a meaning inside them.
   const prose = summary.replaceAll(/^(`{3,})[a-z]*\n[\s\S]*?\n\1$/gm, '');
@@ -96,17 +100,17 @@ test.each([
   ['a_b _c_', String.raw`a_b \_c\_`],
   ['one\r\ntwo\u001B[2J', 'one two\uFFFD\\[2J'],
 ])('Markdown escaping turns %j into %j', (text, written) => {
-  expect(plain(text)).toBe(written);
+  expect(escapeMarkdown(text)).toBe(written);
 });
 
 test('a code fence is longer than any backtick run in its content', () => {
-  const [open, , close] = fenced(['a ````` b']);
+  const [open, , close] = codeBlock(['a ````` b']);
   expect(open).toBe('``````text');
   expect(close).toBe('``````');
 });
 
 test('a pipe in a table cell does not add a column', () => {
-  const rows = table(['a', 'b'], [['x|y', '1']]);
+  const rows = markdownTable(['a', 'b'], [['x|y', '1']]);
   expect(rows.at(-1)?.split(/(?<!\\)\|/)).toHaveLength(4);
 });
 
@@ -144,7 +148,7 @@ test('an annotation of a violation names key, operation, node and fault', async 
 
 test('the summary of a crash loop lists a bounded number of crashes with their last log lines', async () => {
   const { exits: _none, ...record } = await recordOf({ outcome: { exit: 6 } });
-  const lastLines = ['```', `panic ${NASTY}`];
+  const lastLines = ['```', `panic ${HOSTILE_TEXT}`];
   const exits = Array.from({ length: 500 }, (_, i) => {
     return { node: 'n3', code: 0, signal: null, atNs: i * 1e9, finding: NODE_CRASHED, lastLines };
   });
@@ -164,26 +168,26 @@ test('a run that passed has no annotations', async () => {
 
 test('sanity checks, thresholds and errors become single-line annotations', async () => {
   const record = await recordOf({
-    key: NASTY,
-    gateFailures: [{ gate: 'a:b,c', sentence: `100%\n${NASTY}` }],
+    key: HOSTILE_TEXT,
+    gateFailures: [{ gate: 'a:b,c', sentence: `100%\n${HOSTILE_TEXT}` }],
     thresholds: THRESHOLDS,
-    outcome: { exit: 75, errors: [{ code: 'GONG-E034', what: NASTY, why: 'because' }] },
+    outcome: { exit: 75, errors: [{ code: 'GONG-E034', what: HOSTILE_TEXT, why: 'because' }] },
   });
-  const said = githubAnnotations(record);
-  expect(said.map((line) => line.split('::')[1])).toEqual([
+  const annotations = githubAnnotations(record);
+  expect(annotations.map((line) => line.split('::')[1])).toEqual([
     'error title=GONG-E034',
     'error title=Proved nothing%3A a%3Ab%2Cc',
     'error title=Threshold broken',
   ]);
-  for (const line of said) expect(line).toMatch(/^[^\r\n]*\n$/);
-  expect(said[1]).toContain('100%25%0A');
+  for (const line of annotations) expect(line).toMatch(/^[^\r\n]*\n$/);
+  expect(annotations[1]).toContain('100%25%0A');
 });
 
 test("annotations beyond GitHub's limit of ten are replaced by a count", async () => {
   const record = await recordOf({
     gateFailures: Array.from({ length: 30 }, (_, i) => ({ gate: `g${i}`, sentence: 's' })),
   });
-  const said = githubAnnotations(record);
-  expect(said).toHaveLength(10);
-  expect(said.at(-1)).toContain('and 21 more');
+  const annotations = githubAnnotations(record);
+  expect(annotations).toHaveLength(10);
+  expect(annotations.at(-1)).toContain('and 21 more');
 });

@@ -1,18 +1,18 @@
 import { plural } from '../lib/text.ts';
-import { formatDuration, formatInstant } from '../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { summarizeErrors } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
-import { crashesOf } from './exit-of-node.ts';
-import { describeFault, describeFaultsInForce } from './text/faults.ts';
+import { summarizeCrashes } from './node-exit.ts';
+import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeAnomaly } from './text/anomalies.ts';
 import { reportExpectations } from './known-failures.ts';
-import { fenced, plain, table } from './markdown.ts';
-import { opsCsvNote } from './ops-csv-bound.ts';
+import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
+import { opsCsvNote } from './ops-csv-limit.ts';
 import type { ReportFormat } from './format.ts';
-import { writeWhole } from '../results/whole-file.ts';
+import { writeAtomically } from '../results/atomic-file.ts';
 import type { RunRecord } from './record.ts';
-import { commandOf, optionOf, withoutDefect } from './command-line.ts';
+import { formatRunCommand, formatOption, withoutDefect } from './command-line.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
 import { verdictHeadline } from '../results/verdict-headline.ts';
@@ -20,7 +20,7 @@ import { measuredRun } from './run-staleness.ts';
 import { describeStaleReads, hasAnomalies } from './text/stale-reads.ts';
 import { describeStaleness } from './text/staleness.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
-import { culprits } from '../results/verdict.ts';
+import { findCulprits } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
 import { describeOutcome, keyName, listProblems } from './text/run-details.ts';
 
@@ -33,7 +33,7 @@ const ROWS_MAX = 50;
 export const summary: ReportFormat = {
   name: 'summary.md',
   write: async (path, record) =>
-    writeWhole(path, summaryMarkdown(record, (await measuredRun(record)).staleness)),
+    writeAtomically(path, summaryMarkdown(record, (await measuredRun(record)).staleness)),
 };
 
 /** Formats a run as Markdown of bounded size for GitHub's job summary. */
@@ -46,11 +46,11 @@ export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessRepo
     expectations(record),
     gates(record),
     problems(record),
-    measured(record),
+    measurementsSection(record),
     measuredReads === undefined ? staleness(record) : staleReads(measuredReads),
     thresholds(record),
     faults(record),
-    again(record),
+    reproduceSection(record),
     missing(record),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
@@ -58,29 +58,29 @@ export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessRepo
 
 function headline(record: RunRecord): readonly string[] {
   const { verdict, outcome, manifest } = record;
-  const said = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const items = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
 
-  const lines = [`# Gong: ${plain(said)}${known} (${describeOutcome(record)})`];
+  const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeOutcome(record)})`];
   if (manifest?.plantedBug !== undefined) {
-    lines.push('', `**${plain(describePlantedBug(manifest.plantedBug))}.**`);
+    lines.push('', `**${escapeMarkdown(describePlantedBug(manifest.plantedBug))}.**`);
   }
   if (manifest !== undefined) {
     const { target, cluster, nodes, workload, seed, config, startedAt, gong, node } = manifest;
     const where = cluster === 'docker' ? ' in containers' : '';
-    const option = (name: string): string => plain(optionOf(config, name));
+    const option = (name: string): string => escapeMarkdown(formatOption(config, name));
     lines.push(
       '',
-      `${plain(workload)} on ${nodes} ${plain(target)} nodes${where} for ${option('duration')}, ` +
-        `reads ${option('readMode')}, nemesis ${option('nemesis')}, seed ${plain(seed)}.`,
-      `Tested ${plain(formatProgram(manifest))}.`,
-      `Started ${plain(startedAt)}; Gong ${plain(gong)}, Node ${plain(node)}.`,
+      `${escapeMarkdown(workload)} on ${nodes} ${escapeMarkdown(target)} nodes${where} for ${option('duration')}, ` +
+        `reads ${option('readMode')}, nemesis ${option('nemesis')}, seed ${escapeMarkdown(seed)}.`,
+      `Tested ${escapeMarkdown(formatProgram(manifest))}.`,
+      `Started ${escapeMarkdown(startedAt)}; Gong ${escapeMarkdown(gong)}, Node ${escapeMarkdown(node)}.`,
     );
   }
   if (verdict !== undefined && verdict.transactions === undefined) {
     const { keys, completed, crashed, model } = verdict;
     lines.push(
-      `Model ${plain(model)}: ${completed} operations completed, ${crashed} with unknown ` +
+      `Model ${escapeMarkdown(model)}: ${completed} operations completed, ${crashed} with unknown ` +
         `outcome; ${plural(keys.total, 'key')}: ${keys.valid} valid, ${keys.invalid} invalid, ` +
         `${keys.unknown} unknown.`,
     );
@@ -89,7 +89,9 @@ function headline(record: RunRecord): readonly string[] {
 }
 
 function anomalies({ outcome }: RunRecord): readonly string[] {
-  const lines = (outcome?.anomalies ?? []).map((anomaly) => `- ${plain(describeAnomaly(anomaly))}`);
+  const lines = (outcome?.anomalies ?? []).map(
+    (anomaly) => `- ${escapeMarkdown(describeAnomaly(anomaly))}`,
+  );
   return lines.length === 0 ? [] : ['## Violations by kind', '', ...lines];
 }
 
@@ -98,21 +100,21 @@ function failures({ verdict }: RunRecord): readonly string[] {
     return [
       '## Isolation',
       '',
-      ...fenced(isolationText(verdict.transactions).trimEnd().split('\n')),
+      ...codeBlock(isolationText(verdict.transactions).trimEnd().split('\n')),
     ];
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
   const lines = ['## Failed keys'];
-  for (const { key, operation, node, faults, sentence } of culprits(verdict).slice(
+  for (const { key, operation, node, faults, sentence } of findCulprits(verdict).slice(
     0,
     FAILURES_MAX,
   )) {
     lines.push(
       '',
-      `**${plain(keyName(key))}** on node ${plain(node ?? '?')}, ` +
-        `${plain(describeFaultsInForce(faults))}:`,
+      `**${escapeMarkdown(keyName(key))}** on node ${escapeMarkdown(node ?? '?')}, ` +
+        `${escapeMarkdown(describeActiveFaults(faults))}:`,
       '',
-      ...fenced([sentence, `${operation.description}, line ${operation.line} of history.jsonl`]),
+      ...codeBlock([sentence, `${operation.description}, line ${operation.line} of history.jsonl`]),
     );
   }
   const more = verdict.keys.invalid - Math.min(FAILURES_MAX, verdict.failures.length);
@@ -123,14 +125,14 @@ function failures({ verdict }: RunRecord): readonly string[] {
 }
 
 function crashes({ exits }: RunRecord): readonly string[] {
-  const { told, more } = crashesOf(exits);
-  if (told.length === 0) return [];
+  const { listed, more } = summarizeCrashes(exits);
+  if (listed.length === 0) return [];
   const lines = ['## Node crashes'];
-  for (const { node, sentence, lastLines } of told) {
-    lines.push('', `${plain(sentence)}.`);
+  for (const { node, description, lastLines } of listed) {
+    lines.push('', `${escapeMarkdown(description)}.`);
     if (lastLines === undefined) continue;
     if (lastLines.length === 0) lines.push('Its log is empty.');
-    else lines.push(`Last lines of \`logs/${node}.log\`:`, '', ...fenced(lastLines));
+    else lines.push(`Last lines of \`logs/${node}.log\`:`, '', ...codeBlock(lastLines));
   }
   if (more > 0) lines.push('', `… and ${more} more.`);
   return lines;
@@ -139,22 +141,24 @@ function crashes({ exits }: RunRecord): readonly string[] {
 function expectations({ outcome }: RunRecord): readonly string[] {
   const applied = outcome?.expectations;
   if (applied === undefined || applied === null) return [];
-  const said = reportExpectations(applied);
-  if (said.length === 0) return [];
-  return ['## Known failures', '', ...bounded(said, GATES_MAX).map((line) => `- ${line}`)];
+  const items = reportExpectations(applied);
+  if (items.length === 0) return [];
+  return ['## Known failures', '', ...limitLines(items, GATES_MAX).map((line) => `- ${line}`)];
 }
 
 function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
-  const kept = outcome?.gatesKept.length ?? 0;
+  const passedCount = outcome?.gatesKept.length ?? 0;
   if (gateFailures.length === 0) {
-    return kept === 0 ? [] : ['## Sanity checks', '', `${plural(kept, 'sanity check')} passed.`];
+    return passedCount === 0
+      ? []
+      : ['## Sanity checks', '', `${plural(passedCount, 'sanity check')} passed.`];
   }
-  const said = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
+  const items = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   return [
     '## Sanity checks failed: this run proved nothing',
     '',
-    ...bounded(said, GATES_MAX).map((line) => `- ${line}`),
-    ...(kept === 0 ? [] : ['', `${plural(kept, 'other check')} passed.`]),
+    ...limitLines(items, GATES_MAX).map((line) => `- ${line}`),
+    ...(passedCount === 0 ? [] : ['', `${plural(passedCount, 'other check')} passed.`]),
   ];
 }
 
@@ -167,18 +171,18 @@ function problems(record: RunRecord): readonly string[] {
   const more = (verdict?.unknown.length ?? 0) - GATES_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
   if (lines.length === 0) return [];
-  const said = bounded(lines, GATES_MAX * 2).map((line) => `- ${line}`);
-  return ['## Other problems', '', ...said];
+  const items = limitLines(lines, GATES_MAX * 2).map((line) => `- ${line}`);
+  return ['## Other problems', '', ...items];
 }
 
-function measured({ statistics, load }: RunRecord): readonly string[] {
+function measurementsSection({ statistics, load }: RunRecord): readonly string[] {
   if (statistics === undefined) return [];
   const { operations, okPerSecond, unavailability } = statistics;
   const errors = summarizeErrors(statistics.counts);
   return [
     '## Measurements',
     '',
-    ...table(
+    ...markdownTable(
       ['operation', 'outcome', 'count', 'per s', 'p50', 'p90', 'p99', 'max'],
       statistics.rows.slice(0, ROWS_MAX).map(latencyCells),
     ),
@@ -186,8 +190,8 @@ function measured({ statistics, load }: RunRecord): readonly string[] {
     `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
       `${Math.round(okPerSecond)} ok/s. Longest unavailability: ` +
       `${formatDuration(unavailability.durationNs)}, from ` +
-      `${formatInstant(unavailability.startNs)}.`,
-    ...(errors === undefined ? [] : [`Errors: ${plain(errors)}.`]),
+      `${formatTimestamp(unavailability.startNs)}.`,
+    ...(errors === undefined ? [] : [`Errors: ${escapeMarkdown(errors)}.`]),
     ...describeLoad(load),
   ];
 }
@@ -218,16 +222,16 @@ function latencyCells({ f, outcome, perSecond, latency }: LatencyRow): readonly 
 
 /** Formats the staleness measured from the history, which works for any workload. */
 function staleReads(report: StalenessReport): readonly string[] {
-  const { headline, header, rows, sentences, worst } = describeStaleReads(report);
-  const title = ['## Stale reads', '', `${plain(headline)}.`];
+  const { headline, header, rows, properties, worst } = describeStaleReads(report);
+  const title = ['## Stale reads', '', `${escapeMarkdown(headline)}.`];
   if (rows.length === 0 || !hasAnomalies(report)) return title;
-  const said = [...sentences, ...worst].map((line) => `- ${plain(line)}`);
+  const items = [...properties, ...worst].map((line) => `- ${escapeMarkdown(line)}`);
   return [
     ...title,
     '',
-    ...table(header, rows),
+    ...markdownTable(header, rows),
     '',
-    ...said,
+    ...items,
     '',
     'All stale reads are listed in `stale.csv`.',
   ];
@@ -235,31 +239,36 @@ function staleReads(report: StalenessReport): readonly string[] {
 
 /** Formats the staleness that the workload itself recorded. */
 function staleness({ statistics }: RunRecord): readonly string[] {
-  const said = describeStaleness(statistics?.staleness ?? []).flatMap(
-    ({ sentence, header, rows }) => ['', `${plain(sentence)}.`, '', ...table(header, rows)],
+  const items = describeStaleness(statistics?.staleness ?? []).flatMap(
+    ({ headline, header, rows }) => [
+      '',
+      `${escapeMarkdown(headline)}.`,
+      '',
+      ...markdownTable(header, rows),
+    ],
   );
-  return said.length === 0 ? [] : ['## Stale reads', ...said];
+  return items.length === 0 ? [] : ['## Stale reads', ...items];
 }
 
 function thresholds({ statistics }: RunRecord): readonly string[] {
   const results = thresholdsOf(statistics);
   if (results.length === 0) return [];
-  const said = bounded(results.map(describeThreshold), GATES_MAX);
-  return ['## Thresholds', '', ...said.map((line) => `- ${line}`)];
+  const items = limitLines(results.map(describeThreshold), GATES_MAX);
+  return ['## Thresholds', '', ...items.map((line) => `- ${line}`)];
 }
 
 function faults(record: RunRecord): readonly string[] {
   if (record.faults.length === 0) return [];
-  const said = bounded(record.faults.map(describeFault), FAULTS_MAX);
-  return ['## Faults', '', ...said.map((line) => `- ${line}`)];
+  const items = limitLines(record.faults.map(describeFault), FAULTS_MAX);
+  return ['## Faults', '', ...items.map((line) => `- ${line}`)];
 }
 
-function again({ manifest, verdict, historyBytes }: RunRecord): readonly string[] {
+function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): readonly string[] {
   const lines: string[] = [];
   if (manifest !== undefined) {
-    const commands = [commandOf(manifest)];
+    const commands = [formatRunCommand(manifest)];
     if (manifest.plantedBug !== undefined) {
-      commands.push(`${commandOf(withoutDefect(manifest))}    # without the planted bug`);
+      commands.push(`${formatRunCommand(withoutDefect(manifest))}    # without the planted bug`);
     }
     if (historyBytes !== undefined) commands.push('npx gong check DIR    # DIR: this directory');
     lines.push(
@@ -267,7 +276,7 @@ function again({ manifest, verdict, historyBytes }: RunRecord): readonly string[
       '',
       'This repeats the same fault plan and operations. Timing differs from run to run.',
       '',
-      ...fenced(commands, 'sh'),
+      ...codeBlock(commands, 'sh'),
     );
     if (verdict?.valid === false) {
       lines.push('', '`failure/` contains the explanation and the history of each failed key.');
@@ -280,11 +289,11 @@ function again({ manifest, verdict, historyBytes }: RunRecord): readonly string[
 
 function missing(record: RunRecord): readonly string[] {
   if (record.missing.length === 0) return [];
-  return ['## Missing data', '', ...record.missing.map((line) => `- ${plain(line)}`)];
+  return ['## Missing data', '', ...record.missing.map((line) => `- ${escapeMarkdown(line)}`)];
 }
 
 /** Escapes the first `max` lines and counts the rest. */
-function bounded(lines: readonly string[], max: number): readonly string[] {
-  const shown = lines.slice(0, max).map((line) => plain(line));
+function limitLines(lines: readonly string[], max: number): readonly string[] {
+  const shown = lines.slice(0, max).map((line) => escapeMarkdown(line));
   return lines.length <= max ? shown : [...shown, `… and ${lines.length - max} more`];
 }

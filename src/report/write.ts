@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { withAnomalies } from './anomalies.ts';
+import { addAnomalies } from './anomalies.ts';
 import type { ReportFormat, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
@@ -36,7 +36,7 @@ export async function writeReports(
   stored: RunRecord,
   options: ReportOptions,
 ): Promise<WrittenReports> {
-  const record = await withAnomalies(stored);
+  const record = await addAnomalies(stored);
   const files: string[] = [];
   const problems: string[] = [];
   for (const format of FORMATS) {

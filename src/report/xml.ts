@@ -9,26 +9,26 @@ export interface XmlElement {
 
 /** Serializes a UTF-8 document, indented by two spaces. Whitespace in text is preserved. */
 export function writeXml(root: XmlElement): string {
-  return `<?xml version="1.0" encoding="UTF-8"?>\n${element(root, '')}`;
+  return `<?xml version="1.0" encoding="UTF-8"?>\n${serializeElement(root, '')}`;
 }
 
 /** Serializes an element without the XML declaration, for embedding in another document. */
 export function writeElement(root: XmlElement): string {
-  return element(root, '');
+  return serializeElement(root, '');
 }
 
-function element(
+function serializeElement(
   { name, attributes = {}, text, children = [] }: XmlElement,
   indent: string,
 ): string {
   const written = Object.entries(attributes)
     .filter(([, value]) => value !== undefined)
-    .map(([key, value]) => ` ${key}="${attributeText(String(value))}"`)
+    .map(([key, value]) => ` ${key}="${escapeAttribute(String(value))}"`)
     .join('');
   const head = `${indent}<${name}${written}`;
-  if (text !== undefined) return `${head}>${elementText(text)}</${name}>\n`;
+  if (text !== undefined) return `${head}>${escapeText(text)}</${name}>\n`;
   if (children.length === 0) return `${head}/>\n`;
-  const inside = children.map((child) => element(child, `${indent}  `)).join('');
+  const inside = children.map((child) => serializeElement(child, `${indent}  `)).join('');
   return `${head}>\n${inside}${indent}</${name}>\n`;
 }
 
@@ -39,16 +39,16 @@ const ENTITIES: Readonly<Record<string, string>> = {
   '"': '&quot;',
 };
 
-function elementText(text: string): string {
+function escapeText(text: string): string {
   // A bare carriage return would be read as a newline.
-  return allowed(text)
+  return replaceForbidden(text)
     .replaceAll(/[&<>]/g, (character) => ENTITIES[character] ?? character)
     .replaceAll('\r', '&#13;');
 }
 
-function attributeText(text: string): string {
+function escapeAttribute(text: string): string {
   // A parser would normalize tabs and line breaks in an attribute to spaces.
-  return allowed(text)
+  return replaceForbidden(text)
     .replaceAll(/[&<>"]/g, (character) => ENTITIES[character] ?? character)
     .replaceAll(/[\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
@@ -57,6 +57,6 @@ function attributeText(text: string): string {
 // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
 const FORBIDDEN = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
 
-function allowed(text: string): string {
+function replaceForbidden(text: string): string {
   return text.toWellFormed().replaceAll(FORBIDDEN, '\uFFFD');
 }

@@ -21,7 +21,7 @@ export interface DocumentedAnomalies {
 }
 
 /** Reads a manifest's documented anomalies. In older manifests, `weaker` means stale reads. */
-export function documentedIn(
+export function readDocumentedAnomalies(
   manifest: Pick<Manifest, 'documented' | 'config'> | undefined,
 ): DocumentedAnomalies {
   if (manifest?.documented !== undefined) return manifest.documented;

@@ -6,7 +6,7 @@ import type { FoundAnomaly } from './anomalies.ts';
 import type { AppliedExpectations } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG } from './planted-bug.ts';
-import { wholeLines } from './whole-lines.ts';
+import { readCompleteLines } from './complete-lines.ts';
 
 /** The status that a node reported. Fields that it did not report are null. */
 export interface ObservedStatus {
@@ -27,7 +27,7 @@ export interface GateFailure {
 }
 
 /** An unexpected exit of a node's process. */
-export interface NodeEnd {
+export interface NodeExitDetails {
   readonly node: string;
   /** Code and signal are both null if the exit was not observed. */
   readonly code: number | null;
@@ -51,7 +51,7 @@ export interface NodeEnd {
 export const NODE_CRASHED = 'node-crashed' as const;
 
 /** An unexpected exit with its time, in nanoseconds since the run began. */
-export type NodeExit = NodeEnd & { readonly atNs: number };
+export type NodeExit = NodeExitDetails & { readonly atNs: number };
 
 /** An error outside the system under test, as it was reported to the user. */
 export interface RunError {
@@ -122,7 +122,7 @@ export type ClusterEvent = { readonly time: number } & (
   /** Written after the clients have stopped, when the fault's evidence is complete. */
   | ({ readonly type: 'fault' } & FaultRecord)
   | ({ readonly type: 'gate' } & GateFailure)
-  | ({ readonly type: 'unexpected-exit' } & NodeEnd)
+  | ({ readonly type: 'unexpected-exit' } & NodeExitDetails)
   /** The last event; absent if Gong did not finish the run. */
   | ({ readonly type: 'outcome' } & RunOutcome)
 );
@@ -151,7 +151,7 @@ export class ClusterLog implements Disposable {
  */
 export async function* readClusterLog(path: string): AsyncGenerator<ClusterEvent> {
   let number = 0;
-  for await (const line of wholeLines(path)) yield parse(line, ++number, path);
+  for await (const line of readCompleteLines(path)) yield parse(line, ++number, path);
 }
 
 /** Like `readClusterLog`, but synchronous. `text` is the content of the file, if already read. */

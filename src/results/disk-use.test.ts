@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { diskUse } from './disk-use.ts';
+import { measureDiskUsage } from './disk-use.ts';
 
 test('disk usage sums all nested files, does not follow links and ignores missing paths', async () => {
   const root = mkdtempSync(join(tmpdir(), 'gong-disk-use-'));
@@ -13,8 +13,8 @@ test('disk usage sums all nested files, does not follow links and ignores missin
     writeFileSync(join(root, 'large'), 'z'.repeat(100_000));
     symlinkSync(join(root, 'large'), join(root, 'a/l'));
     const link = Buffer.byteLength(join(root, 'large'));
-    expect(await diskUse([join(root, 'a'), join(root, 'gone')])).toBe(1_234 + link);
-    expect(await diskUse([join(root, 'a/history.jsonl')])).toBe(1_000);
+    expect(await measureDiskUsage([join(root, 'a'), join(root, 'gone')])).toBe(1_234 + link);
+    expect(await measureDiskUsage([join(root, 'a/history.jsonl')])).toBe(1_000);
   } finally {
     rmSync(root, { recursive: true });
   }

@@ -1,15 +1,15 @@
 import { type DocumentNode, parse } from '@humanwhocodes/momoa';
 
-interface Place {
+interface SourcePosition {
   readonly line: number;
   readonly column: number;
 }
 
 /** An error in a file, with its 1-based line and column. */
-export class Misplaced extends Error {
-  readonly position: Place;
+export class DocumentError extends Error {
+  readonly position: SourcePosition;
 
-  constructor(position: Place, why: string) {
+  constructor(position: SourcePosition, why: string) {
     super(why);
     this.position = position;
   }
@@ -27,6 +27,6 @@ export function parseDocument(text: string, mode: 'json' | 'jsonc'): DocumentNod
     const isEnd = /end of input/.test(message);
     const before = text.slice(0, isEnd ? text.length : offset).split('\n');
     const position = { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
-    throw new Misplaced(position, message);
+    throw new DocumentError(position, message);
   }
 }

@@ -1,10 +1,10 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { assert } from '../lib/assert.ts';
-import { cannotWrite } from './write-error.ts';
+import { writeError } from './write-error.ts';
 
 /** The number of characters that are buffered before a write. */
 const BATCH_LENGTH = 64 * 1024;
-const WAIT_MS = 20;
+const FLUSH_DELAY_MS = 20;
 
 /**
  * Appends lines to a file in call order. Lines are batched into synchronous writes, because a
@@ -21,20 +21,20 @@ export class LineWriter implements Disposable {
   #timer: NodeJS.Timeout | undefined;
   #failure: Error | undefined;
   /** Whether the failure has been thrown to a caller. */
-  #isTold = false;
+  #isFailureReported = false;
   #isClosed = false;
 
   /**
    * @param waitMs - the flush delay, which bounds what a crash of this process can lose
    * @throws UserError (`infrastructure`, GONG-E041)
    */
-  constructor(path: string, waitMs: number = WAIT_MS) {
+  constructor(path: string, waitMs: number = FLUSH_DELAY_MS) {
     this.path = path;
     this.#waitMs = waitMs;
     try {
       this.#descriptor = openSync(path, 'a');
     } catch (cause) {
-      throw cannotWrite(path, cause);
+      throw writeError(path, cause);
     }
   }
 
@@ -60,7 +60,7 @@ export class LineWriter implements Disposable {
         written += writeSync(this.#descriptor, bytes, written);
       }
     } catch (cause) {
-      this.#failure = cannotWrite(this.path, cause);
+      this.#failure = writeError(this.path, cause);
       this.#throwFailure();
     }
   }
@@ -78,7 +78,7 @@ export class LineWriter implements Disposable {
 
   /** Like `close`, but does not rethrow a failure that a caller has already received. */
   [Symbol.dispose](): void {
-    const isKnown = this.#isTold;
+    const isKnown = this.#isFailureReported;
     try {
       this.close();
     } catch (error) {
@@ -88,7 +88,7 @@ export class LineWriter implements Disposable {
 
   #throwFailure(): void {
     if (this.#failure === undefined) return;
-    this.#isTold = true;
+    this.#isFailureReported = true;
     throw this.#failure;
   }
 
@@ -100,7 +100,7 @@ export class LineWriter implements Disposable {
       this.flush();
     } catch {
       // `flush` stored the failure, but no caller has received it yet.
-      this.#isTold = false;
+      this.#isFailureReported = false;
     }
   }
 }

@@ -7,7 +7,7 @@ import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { TestedProgram } from './program.ts';
 import type { DocumentedAnomalies } from './anomalies.ts';
-import { writeJson } from './whole-file.ts';
+import { writeJson } from './atomic-file.ts';
 
 export const MANIFEST_SCHEMA = 1;
 
@@ -68,7 +68,7 @@ export async function updateManifest(path: string, fields: Partial<Manifest>): P
 }
 
 /** Adds the container images, which are known only just before startup, to a manifest. */
-export async function noteImages(
+export async function recordImages(
   path: string,
   images: NonNullable<Manifest['images']>,
 ): Promise<void> {
@@ -82,7 +82,7 @@ export async function readManifest(path: string): Promise<Manifest> {
   try {
     text = await readFile(path, 'utf8');
   } catch (cause) {
-    throw notAManifest(path, errorMessage(cause), cause);
+    throw invalidManifestError(path, errorMessage(cause), cause);
   }
   return parseManifest(path, text);
 }
@@ -93,30 +93,30 @@ export function parseManifest(path: string, text: string): Manifest {
   try {
     parsed = JSON.parse(text);
   } catch (cause) {
-    throw notAManifest(path, errorMessage(cause), cause);
+    throw invalidManifestError(path, errorMessage(cause), cause);
   }
   if (typeof parsed !== 'object' || parsed === null || !('schema' in parsed)) {
-    throw notAManifest(path, 'the field "schema" is missing');
+    throw invalidManifestError(path, 'the field "schema" is missing');
   }
   if (parsed.schema !== MANIFEST_SCHEMA) {
     const why = `its schema version is ${JSON.stringify(parsed.schema)}, but this version of Gong reads ${MANIFEST_SCHEMA}`;
-    throw notAManifest(path, why);
+    throw invalidManifestError(path, why);
   }
   for (const name of ['seed', 'target', 'workload', 'model', 'startedAt'] as const) {
     if (typeof Reflect.get(parsed, name) !== 'string') {
-      throw notAManifest(path, `the field "${name}" must be a string`);
+      throw invalidManifestError(path, `the field "${name}" must be a string`);
     }
   }
   if (!('argv' in parsed) || !Array.isArray(parsed.argv)) {
-    throw notAManifest(path, 'the field "argv" must be an array');
+    throw invalidManifestError(path, 'the field "argv" must be an array');
   }
   if (!('config' in parsed) || typeof parsed.config !== 'object' || parsed.config === null) {
-    throw notAManifest(path, 'the field "config" must be an object');
+    throw invalidManifestError(path, 'the field "config" must be an object');
   }
   return parsed as Manifest;
 }
 
-function notAManifest(path: string, why: string, cause?: unknown): UserError {
+function invalidManifestError(path: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E043',

@@ -1,13 +1,13 @@
 import type { IsolationResult } from '../../checker/index.ts';
 
 /** The fields of a verdict that determine whether it proves anything. */
-export interface Proof {
+export interface VerdictSummary {
   readonly valid: boolean | 'unknown' | null;
   readonly completed: number | null;
 }
 
 /** Whether the history is valid only because no operation completed. */
-export function provesNothing({ valid, completed }: Proof): boolean {
+export function provesNothing({ valid, completed }: VerdictSummary): boolean {
   return valid === true && completed === 0;
 }
 
@@ -17,8 +17,8 @@ type Levels = Partial<Pick<IsolationResult, 'levels' | 'strongest'>>;
  * Returns a verdict for machine-readable output. If it proves nothing, `valid` and all levels
  * become `unknown`, so that a script that tests `valid` does not pass.
  */
-export function published<
-  Verdict extends Proof & Levels & { readonly transactions?: Proof & Levels },
+export function toPublishedVerdict<
+  Verdict extends VerdictSummary & Levels & { readonly transactions?: VerdictSummary & Levels },
 >(verdict: Verdict): Verdict {
   if (!provesNothing(verdict)) return verdict;
   const { levels, transactions } = verdict;
@@ -27,6 +27,6 @@ export function published<
     ...verdict,
     valid: 'unknown',
     ...(levels && { levels: Object.fromEntries(unknown), strongest: [] }),
-    ...(transactions && { transactions: published(transactions) }),
+    ...(transactions && { transactions: toPublishedVerdict(transactions) }),
   };
 }

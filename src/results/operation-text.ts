@@ -1,9 +1,9 @@
 import { processName, type InstantForm } from '../../checker/linearizability.ts';
-import { formatInstant } from '../lib/duration.ts';
+import { formatTimestamp } from '../lib/duration.ts';
 import type { ReportedOperation } from './verdict.ts';
 
 /** Formats an operation's process as `process 4`, or by its name in the file. */
-export function processOf({ process, processName: name }: ReportedOperation): string {
+export function formatProcess({ process, processName: name }: ReportedOperation): string {
   return processName(process, name);
 }
 
@@ -14,18 +14,18 @@ export function describeOperation(operation: ReportedOperation, form?: InstantFo
   const on = node === null ? '' : ` on ${node}`;
   const served = servedBy === null || servedBy === node ? '' : ` (served by ${servedBy})`;
   const ignored = isResultIgnored === true ? ' [completed later; its result is ignored here]' : '';
-  return `${description}, ${processOf(operation)}${on}${served}, ${whenOf(operation, form)}${ignored}`;
+  return `${description}, ${formatProcess(operation)}${on}${served}, ${formatTimeSpan(operation, form)}${ignored}`;
 }
 
 /**
  * Formats an operation's time span: `0.004 s to 0.005 s, line 7`, or `line 7 to line 9` if untimed.
  */
-function whenOf(operation: ReportedOperation, form?: InstantForm): string {
+function formatTimeSpan(operation: ReportedOperation, form?: InstantForm): string {
   const { invokeTime, returnTime, returnLine } = operation;
   const line = `line ${operation.line}`;
   if (invokeTime === null) {
     return returnLine === undefined ? `${line}, never completed` : `${line} to line ${returnLine}`;
   }
-  const until = returnTime === null ? 'never completed' : `to ${formatInstant(returnTime, form)}`;
-  return `${formatInstant(invokeTime, form)} ${until}, ${line}`;
+  const until = returnTime === null ? 'never completed' : `to ${formatTimestamp(returnTime, form)}`;
+  return `${formatTimestamp(invokeTime, form)} ${until}, ${line}`;
 }

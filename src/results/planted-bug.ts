@@ -13,7 +13,7 @@ export function describePlantedBug(name: string): string {
 }
 
 /** Returns the name of the planted bug if the event announces one. */
-export function plantedBugIn({ process, f, value }: HistoryEvent): string | undefined {
+export function findPlantedBug({ process, f, value }: HistoryEvent): string | undefined {
   return process === 'nemesis' && f === PLANTED_BUG && typeof value === 'string'
     ? value
     : undefined;

@@ -4,7 +4,7 @@ import { mkdir, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { type RunPaths, runPaths } from './paths.ts';
 import { makeDirectories } from './make-directories.ts';
-import { cannotWrite } from './write-error.ts';
+import { writeError } from './write-error.ts';
 
 const NAME_TRIES_MAX = 100;
 
@@ -26,13 +26,13 @@ export const SIM_SUITE = 'sim';
  * with the same second and seed gets the suffix `-2`. Throws GONG-E041.
  */
 export async function createRunDir(request: RunDirRequest): Promise<RunPaths> {
-  const root = await makeNamed(request);
+  const root = await createUniqueDirectory(request);
   try {
     await mkdir(join(root, 'logs'));
   } catch (cause) {
-    throw cannotWrite(root, cause);
+    throw writeError(root, cause);
   }
-  await pointLatest(request.resultsDir, root);
+  await updateLatestLink(request.resultsDir, root);
   return runPaths(root);
 }
 
@@ -58,7 +58,7 @@ export async function createDiscardableRunDir(request: RunDirRequest): Promise<D
       // Another run may have moved the link, or may be using the parents.
       if ((await readLatest()) === relative(resultsDir, paths.root)) {
         if (previous === undefined) await rm(latest, { force: true });
-        else await pointLatest(resultsDir, resolve(resultsDir, previous));
+        else await updateLatestLink(resultsDir, resolve(resultsDir, previous));
       }
       await rm(paths.root, { recursive: true, force: true });
       for (const parent of newParents) await rmdir(parent).catch(() => undefined);
@@ -68,7 +68,7 @@ export async function createDiscardableRunDir(request: RunDirRequest): Promise<D
 
 /** Creates `results/sim/<utc>-<seed>/` without changing `results/latest`. Throws GONG-E041. */
 export async function createSimDir(request: Omit<RunDirRequest, 'suite'>): Promise<string> {
-  return makeNamed({ ...request, suite: SIM_SUITE });
+  return createUniqueDirectory({ ...request, suite: SIM_SUITE });
 }
 
 /** The suite name for comparisons, whose runs are stored in one subdirectory per variant. */
@@ -82,7 +82,7 @@ export async function createComparisonDir(
   request: Omit<RunDirRequest, 'suite'>,
   variants: readonly [string, string],
 ): Promise<{ readonly root: string; readonly folders: readonly [string, string] }> {
-  const root = await makeNamed({ ...request, suite: COMPARE_SUITE });
+  const root = await createUniqueDirectory({ ...request, suite: COMPARE_SUITE });
   const [base, other] = variants.map(fileName);
   const folders = [
     join(root, base ?? ''),
@@ -92,24 +92,24 @@ export async function createComparisonDir(
   return { root, folders };
 }
 
-async function makeNamed({ resultsDir, suite, seed, startedAt }: RunDirRequest): Promise<string> {
+async function createUniqueDirectory({ resultsDir, suite, seed, startedAt }: RunDirRequest): Promise<string> {
   const parent = join(resultsDir, fileName(suite));
   const name = `${utcName(startedAt)}-${fileName(seed)}`;
   let root = join(parent, name);
   try {
     await makeDirectories(parent);
-    for (let attempt = 2; !(await makeNew(root)); attempt++) {
+    for (let attempt = 2; !(await tryCreateDirectory(root)); attempt++) {
       if (attempt > NAME_TRIES_MAX) throw new Error(`${NAME_TRIES_MAX} directories with this name already exist`);
       root = join(parent, `${name}-${attempt}`);
     }
     return root;
   } catch (cause) {
-    throw cannotWrite(root, cause);
+    throw writeError(root, cause);
   }
 }
 
 /** Creates a directory. Returns false if the name is taken. */
-async function makeNew(path: string): Promise<boolean> {
+async function tryCreateDirectory(path: string): Promise<boolean> {
   try {
     await mkdir(path);
     return true;
@@ -120,15 +120,15 @@ async function makeNew(path: string): Promise<boolean> {
 }
 
 /** Replaces the `latest` symlink atomically, so that it always points at a run. */
-async function pointLatest(resultsDir: string, root: string): Promise<void> {
+async function updateLatestLink(resultsDir: string, root: string): Promise<void> {
   const latest = join(resultsDir, 'latest');
-  const neighbour = `${latest}.${randomBytes(6).toString('hex')}.tmp`;
+  const temporary = `${latest}.${randomBytes(6).toString('hex')}.tmp`;
   try {
-    await symlink(relative(dirname(latest), root), neighbour);
-    await rename(neighbour, latest);
+    await symlink(relative(dirname(latest), root), temporary);
+    await rename(temporary, latest);
   } catch (cause) {
-    await rm(neighbour, { force: true }).catch(() => undefined);
-    throw cannotWrite(latest, cause);
+    await rm(temporary, { force: true }).catch(() => undefined);
+    throw writeError(latest, cause);
   }
 }
 

@@ -17,12 +17,12 @@ export function forbiddenAnomalies(
 }
 
 /** Formats an anomaly on one line. */
-export function anomalySentence({ name, sentences }: ReportedAnomaly): string {
+export function formatAnomaly({ name, sentences }: ReportedAnomaly): string {
   return `${name}: ${sentences.join('; ')}`;
 }
 
 /** Formats the worst anomaly that violates the run's isolation level on one line. */
-export function worstAnomalySentence(result: IsolationResult | undefined): string | undefined {
+export function formatWorstAnomaly(result: IsolationResult | undefined): string | undefined {
   const [worst] = forbiddenAnomalies(result);
-  return worst && anomalySentence(worst);
+  return worst && formatAnomaly(worst);
 }

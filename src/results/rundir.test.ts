@@ -15,12 +15,12 @@ import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterEvent, ClusterLog, readClusterLog } from './cluster-log.ts';
 import { LineWriter } from './line-writer.ts';
-import { gitRevision, type Manifest, noteImages, readManifest, writeManifest } from './manifest.ts';
+import { gitRevision, type Manifest, recordImages, readManifest, writeManifest } from './manifest.ts';
 import { nodeLogPath } from './paths.ts';
 import { createRunDir } from './run-dir.ts';
 import { RunLog } from './run-log.ts';
 import { writeSummaryCsv } from './summary.ts';
-import { writeWhole } from './whole-file.ts';
+import { writeAtomically } from './atomic-file.ts';
 
 let results: string;
 beforeEach(() => {
@@ -93,7 +93,7 @@ test('container images are added to a manifest with their digests', async () => 
   const path = join(results, 'manifest.json');
   await writeManifest(path, manifest);
   const image = { name: 'raft', tag: 'gong/raft:5d41402abc4b', id: `sha256:${'0'.repeat(64)}` };
-  await noteImages(path, [{ ...image, isNew: true } as typeof image]);
+  await recordImages(path, [{ ...image, isNew: true } as typeof image]);
   expect(await readManifest(path)).toEqual({ ...manifest, images: [image] });
 });
 
@@ -108,9 +108,9 @@ test.each(['', '{}', '[1]', '{"schema":2}', '{"schema":1,"seed":"7"}'])(
 
 test('a failed atomic write leaves the destination unchanged and no temporary file', async () => {
   const path = join(results, 'taken');
-  await writeWhole(join(results, 'fine'), 'a');
+  await writeAtomically(join(results, 'fine'), 'a');
   await createRunDir({ resultsDir: path, suite: 's', seed: '1', startedAt });
-  await expect(writeWhole(path, 'text')).rejects.toMatchObject({ code: 'GONG-E041' });
+  await expect(writeAtomically(path, 'text')).rejects.toMatchObject({ code: 'GONG-E041' });
   expect(readdirSync(results).toSorted()).toEqual(['fine', 'taken']);
 });
 

@@ -2,7 +2,7 @@ import type { HistoryEvent } from '../../checker/index.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type { RunIsolation } from './run-isolation.ts';
 import type { JudgeVerdict, ReportedOperation, ServedVersion } from './verdict.ts';
-import { wholeLines } from './whole-lines.ts';
+import { readCompleteLines } from './complete-lines.ts';
 
 /** The data that determines which version each node ran at any time. */
 export interface VersionHistory {
@@ -11,10 +11,10 @@ export interface VersionHistory {
   readonly faults: readonly FaultRecord[];
 }
 
-type Served = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
+type ServedOperation = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
 
 /** Annotates each violation and its explanation with the versions that served its operations. */
-export async function withVersions(
+export async function annotateVersions(
   verdict: JudgeVerdict,
   history: VersionHistory,
   historyFile: string,
@@ -25,23 +25,23 @@ export async function withVersions(
       transactions: await labelTransactions(verdict.transactions, history, historyFile),
     };
   }
-  const labelled = <T extends { readonly sentence: string }>(
+  const annotate = <T extends { readonly sentence: string }>(
     violation: T,
-    operations: readonly Served[],
+    operations: readonly ServedOperation[],
   ): T => {
     const versions = servedVersions(operations, history);
     return versions.length === 0
       ? violation
-      : { ...violation, versions, sentence: `${labelOf(versions)} ${violation.sentence}` };
+      : { ...violation, versions, sentence: `${formatVersions(versions)} ${violation.sentence}` };
   };
   const { total, worst } = verdict.stale;
   return {
     ...verdict,
     failures: verdict.failures.map((failure) => {
       const proof = failure.counterexample?.operations.filter(({ isWeak }) => !isWeak) ?? [];
-      return labelled(failure, [failure.couldNotPlace, ...proof]);
+      return annotate(failure, [failure.couldNotPlace, ...proof]);
     }),
-    stale: { total, worst: worst && labelled(worst, [worst.read, worst.overwrittenBy]) },
+    stale: { total, worst: worst && annotate(worst, [worst.read, worst.overwrittenBy]) },
   };
 }
 
@@ -56,12 +56,12 @@ async function labelTransactions(
   const lines = new Set(result.anomalies.flatMap((anomaly) => anomaly.lines));
   const labels = new Map<number, string>();
   let number = 0;
-  for await (const line of wholeLines(historyFile)) {
+  for await (const line of readCompleteLines(historyFile)) {
     if (labels.size === lines.size) break;
     if (!lines.has(++number)) continue;
     const { node, time }: Required<HistoryEvent> = JSON.parse(line);
-    const asked = { node, servedBy: null, invokeTime: time, returnTime: null };
-    labels.set(number, ` ${labelOf(servedVersions([asked], history))}`);
+    const requested = { node, servedBy: null, invokeTime: time, returnTime: null };
+    labels.set(number, ` ${formatVersions(servedVersions([requested], history))}`);
   }
   const anomalies = result.anomalies.map((anomaly) => ({
     ...anomaly,
@@ -72,7 +72,7 @@ async function labelTransactions(
   return { ...result, anomalies };
 }
 
-function labelOf(versions: readonly ServedVersion[]): string {
+function formatVersions(versions: readonly ServedVersion[]): string {
   return `[${versions.map(({ node, version }) => `${node} ran ${version}`).join(', ')}]`;
 }
 
@@ -81,18 +81,18 @@ function labelOf(versions: readonly ServedVersion[]): string {
  * changed.
  */
 export function servedVersions(
-  operations: readonly Served[],
+  operations: readonly ServedOperation[],
   { first, faults }: VersionHistory,
 ): readonly ServedVersion[] {
   const changes = faults
     .flatMap((fault) => (fault.outcome === 'injected' ? (fault.seen ?? []) : []))
-    .filter((look) => look.type === 'restart');
+    .filter((observation) => observation.type === 'restart');
   const found = new Map<string, ServedVersion>();
-  for (const { node: asked, servedBy, invokeTime, returnTime } of operations) {
-    for (const node of [servedBy, asked].filter((one) => one !== null)) {
+  for (const { node: requested, servedBy, invokeTime, returnTime } of operations) {
+    for (const node of [servedBy, requested].filter((one) => one !== null)) {
       for (const time of [invokeTime, returnTime].filter((one) => one !== null)) {
         const last = changes.findLast(
-          (look) => look.node === node && look.version !== undefined && look.version.atNs <= time,
+          (observation) => observation.node === node && observation.version !== undefined && observation.version.atNs <= time,
         );
         const version = last?.version?.after ?? first;
         found.set(`${node} ${version}`, { node, version });

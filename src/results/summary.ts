@@ -1,5 +1,5 @@
 import { stringify } from 'csv-stringify/sync';
-import { writeWhole } from './whole-file.ts';
+import { writeAtomically } from './atomic-file.ts';
 
 /** Throughput and latency of one kind of operation with one outcome, in one phase or in all. */
 export interface SummaryRow {
@@ -46,5 +46,5 @@ export async function writeSummaryCsv(
     ...QUANTILES.map((name) => (latency[`${name}Ns`] / 1e6).toFixed(3)),
     ...mark,
   ]);
-  await writeWhole(path, stringify([header, ...records]));
+  await writeAtomically(path, stringify([header, ...records]));
 }

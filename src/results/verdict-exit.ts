@@ -1,5 +1,5 @@
 import type { AppliedExpectations } from './expectations.ts';
-import { provesNothing, type Proof } from './nothing-proved.ts';
+import { provesNothing, type VerdictSummary } from './nothing-proved.ts';
 import type { JudgeVerdict } from './verdict.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 
@@ -9,7 +9,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
  * @param expectations - if `--expect` covers all violations, the rest of the verdict decides
  */
 export function exitOfVerdict(
-  verdict: Proof & Pick<JudgeVerdict, 'keys'>,
+  verdict: VerdictSummary & Pick<JudgeVerdict, 'keys'>,
   expectations?: AppliedExpectations,
 ): ExitCode {
   if (verdict.valid === false) {

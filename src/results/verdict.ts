@@ -76,7 +76,7 @@ export interface ReportedStaleRead {
 }
 
 /** One operation of a counterexample. */
-export interface ReportedPart extends ReportedOperation {
+export interface CounterexampleOperation extends ReportedOperation {
   /**
    * The proof does not need the result of this operation: it holds whether the operation takes effect
    * at any time after its invocation, or never. `outcome` is still the recorded one.
@@ -105,7 +105,7 @@ export interface ReportedCounterexample {
    */
   readonly before: string | null;
   /** The operations in invocation order. */
-  readonly operations: readonly ReportedPart[];
+  readonly operations: readonly CounterexampleOperation[];
 }
 
 export interface ReportedFailure {
@@ -228,12 +228,12 @@ export function failuresInOrder({
   stale,
 }: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly ReportedFailure[] {
   return [
-    ...failures.filter((failure) => isOf(failure, stale.worst)),
-    ...failures.filter((failure) => !isOf(failure, stale.worst)),
+    ...failures.filter((failure) => isOnSameKey(failure, stale.worst)),
+    ...failures.filter((failure) => !isOnSameKey(failure, stale.worst)),
   ];
 }
 
-function isOf(failure: ReportedFailure, stale: ReportedStaleRead | null): boolean {
+function isOnSameKey(failure: ReportedFailure, stale: ReportedStaleRead | null): boolean {
   return stale !== null && failure.key === stale.read.key;
 }
 
@@ -264,10 +264,10 @@ export interface Culprit {
  * Returns one culprit per invalid key in display order: the worst stale read for its key, and the
  * non-linearizable operation for each other key.
  */
-export function culprits(verdict: JudgeVerdict): readonly Culprit[] {
+export function findCulprits(verdict: JudgeVerdict): readonly Culprit[] {
   const { worst } = verdict.stale;
   return failuresInOrder(verdict).map((failure) => {
-    const stale = isOf(failure, worst) ? worst : null;
+    const stale = isOnSameKey(failure, worst) ? worst : null;
     const operation = stale?.read ?? failure.couldNotPlace;
     const { sentence, duringFaults: faults } = stale ?? failure;
     const node = operation.servedBy ?? operation.node;

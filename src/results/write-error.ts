@@ -18,7 +18,7 @@ const FIXES: Readonly<Record<string, string>> = {
  * Returns GONG-E041 for a failed write. `fix` overrides the suggestion for files outside the
  * results.
  */
-export function cannotWrite(path: string, cause: unknown, fix?: string): UserError {
+export function writeError(path: string, cause: unknown, fix?: string): UserError {
   const code =
     cause instanceof Error && 'code' in cause && typeof cause.code === 'string' ? cause.code : '';
   return new UserError({

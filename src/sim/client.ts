@@ -1,15 +1,15 @@
 import type { Client, Completion, Invocation } from '../contracts/client.ts';
 import { defined } from '../lib/assert.ts';
 import type { Random } from '../lib/prng.ts';
-import { type Call, callOf } from '../raft/client/calls.ts';
+import { type Call, toStoreCall } from '../raft/client/calls.ts';
 import {
   type Attempt,
-  type Attempted,
-  completionAs,
+  type AttemptOutcome,
+  outcomeToCompletion,
   SessionClient,
   type SessionStamp,
 } from '../raft/client/session-client.ts';
-import type { Answer, Consistency, Request } from '../raft/driver/requests.ts';
+import type { StoreResponse, Consistency, Request } from '../raft/driver/requests.ts';
 import type { SimNode } from './node.ts';
 import type { RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
@@ -22,9 +22,9 @@ export interface ClientKind {
   readonly leaseShare?: number;
 }
 
-export const OF_REGISTERS: ClientKind = { model: 'cas-register', inSessions: false };
+export const REGISTER_CLIENT: ClientKind = { model: 'cas-register', inSessions: false };
 
-export interface SimClientParts {
+export interface SimClientOptions {
   readonly sim: Simulation;
   readonly node: SimNode;
   readonly latency: RangeNs;
@@ -38,33 +38,34 @@ export interface SimClientParts {
 
 /** Creates a client that is connected to a simulated node. */
 export function connectTo(
-  parts: SimClientParts,
+  options: SimClientOptions,
   { model, inSessions, leaseShare = 0 }: ClientKind,
 ): Client {
-  const { sim, node, others = [], expiryMs } = parts;
-  const choice = parts.random.fork('read modes');
+  const { sim, node, others = [], expiryMs } = options;
+  const choice = options.random.fork('read modes');
   const consistency = (): Consistency =>
     leaseShare > 0 && choice.float() < leaseShare ? 'lease' : 'linearizable';
   const call = (invocation: Invocation): Call =>
     defined(
-      callOf(model, invocation),
+      toStoreCall(model, invocation),
       `the simulated store supports ${invocation.f} for the ${model} model`,
     );
   const attempt = (
     what: Call,
     stamp: SessionStamp | undefined,
     deadlineNs: number,
-  ): Promise<Attempted> => ask(parts, requestOf(what, stamp, consistency), deadlineNs);
+  ): Promise<AttemptOutcome> =>
+    sendRequest(options, makeRequest(what, stamp, consistency), deadlineNs);
   const close = async (): Promise<void> => {};
   if (inSessions) {
     const nodes = [node, ...others];
-    const attemptAround = makeAround(nodes, (at, what, stamp, deadlineNs) =>
-      ask({ ...parts, node: at }, requestOf(what, stamp, consistency), deadlineNs),
+    const attemptRoundRobin = makeRoundRobin(nodes, (at, what, stamp, deadlineNs) =>
+      sendRequest({ ...options, node: at }, makeRequest(what, stamp, consistency), deadlineNs),
     );
     return new SessionClient({
       model,
-      callOf: call,
-      attempt: attemptAround,
+      toCall: call,
+      attempt: attemptRoundRobin,
       clock: sim,
       expiryMs,
       close,
@@ -73,30 +74,30 @@ export function connectTo(
   return {
     async invoke(invocation, deadlineNs): Promise<Completion> {
       const ended = await attempt(call(invocation), undefined, deadlineNs);
-      return completionAs(model, invocation, ended);
+      return outcomeToCompletion(model, invocation, ended);
     },
     [Symbol.asyncDispose]: close,
   };
 }
 
 /** Sends a request to the first node, and each retry of it to the next node in turn. */
-function makeAround(
+function makeRoundRobin(
   nodes: readonly SimNode[],
-  attemptAt: (node: SimNode, ...asked: Parameters<Attempt>) => Promise<Attempted>,
+  attemptAt: (node: SimNode, ...args: Parameters<Attempt>) => Promise<AttemptOutcome>,
 ): Attempt {
   let last: SessionStamp | undefined;
   let tries = 0;
   return (call, stamp, deadlineNs) => {
-    const isAgain =
+    const isRetry =
       stamp !== undefined && last?.id === stamp.id && last.sequence === stamp.sequence;
-    tries = isAgain ? tries + 1 : 0;
+    tries = isRetry ? tries + 1 : 0;
     last = stamp;
     const node = defined(nodes[tries % nodes.length], 'the index selects a node');
     return attemptAt(node, call, stamp, deadlineNs);
   };
 }
 
-function requestOf(
+function makeRequest(
   call: Call,
   stamp: SessionStamp | undefined,
   consistency: () => Consistency,
@@ -109,15 +110,15 @@ function requestOf(
 }
 
 /** Sends one request with simulated latency. The request or its response may be lost. */
-function ask(
-  { sim, node, latency, random }: SimClientParts,
+function sendRequest(
+  { sim, node, latency, random }: SimClientOptions,
   request: Request,
   deadlineNs: number,
-): Promise<Attempted> {
+): Promise<AttemptOutcome> {
   const travelNs = (): number => random.integer(latency.minNs, latency.maxNs);
   return new Promise((resolve) => {
     let isOpen = true;
-    const complete = (attempted: Attempted): void => {
+    const complete = (attempted: AttemptOutcome): void => {
       if (!isOpen) return;
       isOpen = false;
       sim.settles();
@@ -130,14 +131,14 @@ function ask(
         sim.after(travelNs(), () => {
           if (reply.type === 'lost')
             complete({ type: 'unknown', error: 'the connection was lost' });
-          else complete(attemptedOf(reply));
+          else complete(toAttempted(reply));
         });
       });
     });
   });
 }
 
-function attemptedOf(answer: Answer): Attempted {
+function toAttempted(answer: StoreResponse): AttemptOutcome {
   if (answer.type !== 'ok') return answer;
   const { value, applied, servedBy, term, appliedIndex } = answer;
   return { type: 'ok', value, applied, served: { servedBy, term, appliedIndex } };

@@ -21,20 +21,20 @@ import {
 import { decodeConfiguration } from '../raft/core/configuration-codec.ts';
 import type { Rules } from '../raft/core/rules.ts';
 import { type Entry, type Envelope, nodeId, type NodeId } from '../raft/core/types.ts';
-import { positionOf } from '../raft/driver/snapshot-format.ts';
+import { parseSnapshotName } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
-import { type ClientKind, connectTo, OF_REGISTERS } from './client.ts';
+import { type ClientKind, connectTo, REGISTER_CLIENT } from './client.ts';
 import { SimDisk } from './disk/disk.ts';
 import { diskCounterOf, diskEventDetail } from './disk/events.ts';
 import { SimNetwork } from './network/network.ts';
 import { isUpToDate } from './disk/newcomer-disk.ts';
 import { NodeClock } from './node-clock.ts';
-import { type ChangeReply, type PlantedParts, SimNode } from './node.ts';
-import { type SimObserver, tellAll } from './observer.ts';
+import { type ChangeReply, type PlantedBugs, SimNode } from './node.ts';
+import { type SimObserver, combineObservers } from './observer.ts';
 import type { SimProfile } from './profile.ts';
 import { hasSameMembers } from './same-members.ts';
 import type { Simulation } from './simulation.ts';
-import { leadershipOf, membershipOf } from './steering.ts';
+import { makeLeadershipControl, makeMembershipControl } from './admin.ts';
 
 export interface SimClusterOptions {
   /** The number of initial members. */
@@ -43,7 +43,7 @@ export interface SimClusterOptions {
   readonly spares?: number | undefined;
   readonly profile: SimProfile;
   readonly rules: Rules;
-  readonly planted?: PlantedParts | undefined;
+  readonly planted?: PlantedBugs | undefined;
   readonly observers: readonly SimObserver[];
 }
 
@@ -87,10 +87,10 @@ export class SimCluster implements Cluster {
     this.#configuration = initial;
     this.nodes = ids.map((id) => name(id));
     this.spares = this.nodes.slice(size);
-    this.membership = membershipOf(sim, this, size);
-    this.leadership = leadershipOf(sim, this);
+    this.membership = makeMembershipControl(sim, this, size);
+    this.leadership = makeLeadershipControl(sim, this);
     const restarts = sim.random('restarts');
-    const observer = tellAll([
+    const observer = combineObservers([
       ...options.observers,
       {
         stepped: ({ node }, _, { role, term, configuration, entries, messagesAfterSync }) => {
@@ -156,7 +156,9 @@ export class SimCluster implements Cluster {
       const node = new SimNode({
         sim,
         node: id,
-        configuration: initial.voters.includes(id) ? toldTo(id, initial) : NO_CONFIGURATION,
+        configuration: initial.voters.includes(id)
+          ? initialConfigurationFor(id, initial)
+          : NO_CONFIGURATION,
         rules: options.rules,
         profile: profile.node,
         turnNs: profile.turnNs,
@@ -198,14 +200,14 @@ export class SimCluster implements Cluster {
    */
   mayDamage(node: NodeId): boolean {
     if (this.damaged.has(node)) return true;
-    return !this.#hasChanged && this.canBear([...this.unfit, node]);
+    return !this.#hasChanged && this.hasQuorumWithout([...this.impairedNodes, node]);
   }
 
   /** The nodes that cannot vote because their disk is damaged, or lost and not caught up. */
-  get unfit(): readonly NodeId[] {
-    const forgetful = this.#forgetful;
-    const isBack = forgetful === undefined || isUpToDate(this.node(forgetful).disk);
-    return isBack ? [...this.damaged] : [...this.damaged, forgetful];
+  get impairedNodes(): readonly NodeId[] {
+    const lastErased = this.#forgetful;
+    const isBack = lastErased === undefined || isUpToDate(this.node(lastErased).disk);
+    return isBack ? [...this.damaged] : [...this.damaged, lastErased];
   }
 
   /**
@@ -214,20 +216,20 @@ export class SimCluster implements Cluster {
    * unchanged, since an empty directory does not record it. All nodes must know the newest leader's
    * term, or the vote for that leader would be forgotten.
    */
-  mayForget(node: NodeId): boolean {
-    if (this.#hasChanged || !this.canBear([...this.damaged, node])) return false;
+  mayErase(node: NodeId): boolean {
+    if (this.#hasChanged || !this.hasQuorumWithout([...this.damaged, node])) return false;
     const isHeard = this.statuses().every(({ term }) => term === this.#newestTerm);
     return isHeard && this.nodes.every((one) => isUpToDate(this.node(one).disk));
   }
 
   /** Erases the data directory of a stopped node. */
-  forget(node: NodeId): void {
+  eraseDirectory(node: NodeId): void {
     this.#forgetful = node;
     this.node(node).disk.erase();
   }
 
   /** Returns whether the current voters have a quorum without the `lost` nodes. */
-  canBear(lost: readonly NodeId[]): boolean {
+  hasQuorumWithout(lost: readonly NodeId[]): boolean {
     return hasQuorum(this.#configuration, (voter) => !lost.includes(voter));
   }
 
@@ -305,7 +307,7 @@ export class SimCluster implements Cluster {
   }
 
   #reading(node: NodeId, file: string): void {
-    if (this.#snapshotReads.size === 0 || positionOf(file) === undefined) return;
+    if (this.#snapshotReads.size === 0 || parseSnapshotName(file) === undefined) return;
     for (const listener of this.#snapshotReads) listener(node, file);
   }
 
@@ -320,7 +322,7 @@ export class SimCluster implements Cluster {
   connect(
     node: Name,
     stream: string = String(this.#clients++),
-    kind: ClientKind = OF_REGISTERS,
+    kind: ClientKind = REGISTER_CLIENT,
   ): Client {
     const random = this.#sim.random(`client/${stream}`);
     const latency = this.profile.clientLatency;
@@ -349,7 +351,7 @@ export class SimCluster implements Cluster {
 }
 
 /** Lists the node itself first, like a real node that is configured with its peers. */
-function toldTo(node: NodeId, { voters }: Configuration): Configuration {
+function initialConfigurationFor(node: NodeId, { voters }: Configuration): Configuration {
   return makeConfiguration([node, ...voters.filter((voter) => voter !== node)]);
 }
 

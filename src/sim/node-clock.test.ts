@@ -34,7 +34,7 @@ test('a node clock stays monotonic and reaches the predicted time under any drif
       if (what === 0) clock.jump(random.integer(0, SECOND));
       if (what === 1) clock.drift(random.integer(-600_000, 600_000));
       const dueNs = clock.now() + random.integer(0, SECOND);
-      const atNs = clock.instantOf(dueNs);
+      const atNs = clock.toSimulationTime(dueNs);
       await sim.drive(sim.sleep(atNs - sim.now()));
       expect(sim.now(), `seed ${seed}`).toBe(atNs);
       expect(clock.now(), `seed ${seed}`).toBeGreaterThanOrEqual(Math.max(dueNs, shownNs));

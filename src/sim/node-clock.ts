@@ -29,7 +29,7 @@ export class NodeClock {
   }
 
   /** Returns the earliest simulation time from now at which this clock reaches `localNs`. */
-  instantOf(localNs: number): number {
+  toSimulationTime(localNs: number): number {
     const aheadNs = Math.ceil((localNs - this.#localNs) / this.#rate);
     let atNs = Math.max(this.#sim.now(), this.#simNs + Math.max(0, aheadNs));
     // Rounding may leave the result a nanosecond short.

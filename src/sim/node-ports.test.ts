@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../raft/core/types.ts';
 import type { Disk, Network, Scheduler } from '../raft/driver/ports.ts';
-import { type CrashMoment, mortal, PORT_CALLS, type PortCall, ProcessDied } from './node-ports.ts';
+import {
+  type CrashMoment,
+  makeCrashablePorts,
+  PORT_CALLS,
+  type PortCall,
+  ProcessDied,
+} from './node-ports.ts';
 
 /** Creates ports that record the calls that took effect. */
 function recordingPorts() {
@@ -40,7 +46,7 @@ function recordingPorts() {
 
 /** Makes a port call and returns how it ended. */
 async function call(
-  { disk, network, scheduler }: ReturnType<typeof mortal>,
+  { disk, network, scheduler }: ReturnType<typeof makeCrashablePorts>,
   which: PortCall,
 ): Promise<string> {
   const calls: Record<PortCall, () => unknown> = {
@@ -87,10 +93,10 @@ test.for(cases)(
   async ({ which, moment }) => {
     const { effects, ports } = recordingPorts();
     let isAlive = true;
-    const mortals = mortal({
+    const mortals = makeCrashablePorts({
       incarnation: {
         isAlive: () => isAlive,
-        entering(entered) {
+        enterCall(entered) {
           if (!isAlive) throw new ProcessDied();
           if (entered !== which) return undefined;
           const die = () => void (isAlive = false);
@@ -117,10 +123,10 @@ test.for(cases)(
 test('a paused process receives the result of a disk call only after it resumes', async () => {
   const { ports } = recordingPorts();
   const inbox: (() => void)[] = [];
-  const mortals = mortal({
+  const mortals = makeCrashablePorts({
     incarnation: {
       isAlive: () => true,
-      entering: () => undefined,
+      enterCall: () => undefined,
       whenRunning: (act) => void inbox.push(act),
     },
     ...ports,

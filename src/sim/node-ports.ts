@@ -35,27 +35,27 @@ export class ProcessDied extends Error {
 }
 
 /** The hooks through which the ports of one incarnation consult the simulated node. */
-export interface LifePorts {
+export interface IncarnationHooks {
   readonly isAlive: () => boolean;
   /**
    * Called when a port call starts. Returns a function to call after the effect if the process must
    * die then. Throws ProcessDied.
    */
-  readonly entering: (call: PortCall) => (() => void) | undefined;
+  readonly enterCall: (call: PortCall) => (() => void) | undefined;
   /** Delivers the result of a call, deferring it while the process is paused. */
   readonly whenRunning: (act: () => void) => void;
 }
 
 /** Wraps an incarnation's ports. After it dies, calls throw and pending calls never settle. */
-export function mortal(ports: {
-  readonly incarnation: LifePorts;
+export function makeCrashablePorts(ports: {
+  readonly incarnation: IncarnationHooks;
   readonly disk: Disk;
   readonly network: Network;
   readonly scheduler: Scheduler;
 }): { readonly disk: Disk; readonly network: Network; readonly scheduler: Scheduler } {
   const { incarnation, disk, network, scheduler } = ports;
   const now = <T>(call: PortCall, act: () => T): T => {
-    const dies = incarnation.entering(call);
+    const dies = incarnation.enterCall(call);
     const value = act();
     if (dies !== undefined) {
       dies();
@@ -64,7 +64,7 @@ export function mortal(ports: {
     return value;
   };
   const later = <T>(call: PortCall, act: () => Promise<T>): Promise<T> => {
-    const dies = incarnation.entering(call);
+    const dies = incarnation.enterCall(call);
     const settle = (hand: () => void): void => {
       if (!incarnation.isAlive()) return;
       if (dies !== undefined) return dies();

@@ -13,38 +13,38 @@ export class NodeTimer {
   /** The time of the earliest scheduled event that checks this timer. */
   #nextCheckNs = Infinity;
 
-  constructor(parts: {
+  constructor(options: {
     readonly sim: Simulation;
     readonly clock: NodeClock;
     readonly mayFire: () => boolean;
     readonly fire: (run: () => void) => void;
   }) {
-    this.#sim = parts.sim;
-    this.#clock = parts.clock;
-    this.#mayFire = parts.mayFire;
-    this.#fire = parts.fire;
+    this.#sim = options.sim;
+    this.#clock = options.clock;
+    this.#mayFire = options.mayFire;
+    this.#fire = options.fire;
   }
 
   /** @param dueNs - the deadline on the node's clock, or Infinity for none */
   set(dueNs: number, run: () => void): void {
     this.#dueNs = dueNs;
     this.#run = run;
-    this.look();
+    this.reschedule();
   }
 
   /**
    * Ensures that an event checks the timer by its deadline; an early event reschedules itself. Call
    * this after the clock changes or the process resumes.
    */
-  look(): void {
+  reschedule(): void {
     if (this.#dueNs === Infinity) return;
-    const atNs = this.#clock.instantOf(this.#dueNs);
+    const atNs = this.#clock.toSimulationTime(this.#dueNs);
     if (this.#nextCheckNs <= atNs) return;
     this.#nextCheckNs = atNs;
     this.#sim.at(atNs, () => {
       if (this.#nextCheckNs === atNs) this.#nextCheckNs = Infinity;
       if (this.#dueNs === Infinity || !this.#mayFire()) return;
-      if (this.#clock.now() < this.#dueNs) return this.look();
+      if (this.#clock.now() < this.#dueNs) return this.reschedule();
       this.#dueNs = Infinity;
       this.#fire(this.#run);
     });

@@ -7,7 +7,7 @@ import { PAPER_RULES } from '../raft/core/rules.ts';
 import { flipBits } from './disk/flip.ts';
 import type { CrashPoint } from './faults/crash-points.ts';
 import type { PortCall } from './node-ports.ts';
-import { mourner } from './testing/mourner.ts';
+import { makeStopRecorder } from './testing/stop-recorder.ts';
 import { PROFILE, smallCluster, type SmallCluster } from './testing/small-cluster.ts';
 
 const n1 = name('n1');
@@ -23,7 +23,7 @@ async function read({ cluster, play }: SmallCluster, node = n1) {
   return play(() => client.invoke({ f: 'read', key: 'k', value: null }, 3 * SECOND));
 }
 
-function dies(small: SmallCluster, point: Partial<CrashPoint>): { count: number } {
+function armCrash(small: SmallCluster, point: Partial<CrashPoint>): { count: number } {
   const deaths = { count: 0 };
   small.cluster.node('n1').crashAt({
     call: 'any',
@@ -54,23 +54,23 @@ describe('a node that crashes at a port call', () => {
   test.for(cases)(
     'stops immediately on $how $moment $call and works after a restart',
     async (one) => {
-      const mourning = mourner();
-      const small = smallCluster({ seed: 'crash', observers: [mourning] });
+      const stopRecorder = makeStopRecorder();
+      const small = smallCluster({ seed: 'crash', observers: [stopRecorder] });
       await small.pass(SECOND);
       expect(await write(small, 1)).toMatchObject({ type: 'ok' });
-      const deaths = dies(small, { ...one, nth: 3 });
+      const deaths = armCrash(small, { ...one, nth: 3 });
       for (let value = 2; deaths.count === 0; value++) await write(small, value);
       expect(small.cluster.node('n1').state).toBe(one.how === 'kill' ? 'down' : 'off');
       expect(small.count('crashed-at-port')).toBe(1);
-      expect(mourning.stops).toMatchObject([{ incarnation: { node: 'n1', number: 1 } }]);
+      expect(stopRecorder.stops).toMatchObject([{ incarnation: { node: 'n1', number: 1 } }]);
       await small.pass(2 * SECOND);
       expect(small.cluster.node('n1').pid).toBeUndefined();
       small.cluster.node('n1').start();
       await small.pass(2 * SECOND);
       expect(await write(small, 100)).toMatchObject({ type: 'ok' });
       expect(await read(small)).toMatchObject({ type: 'ok', value: 100 });
-      expect(mourning.stops).toHaveLength(1);
-      expect(mourning.ghosts).toEqual([]);
+      expect(stopRecorder.stops).toHaveLength(1);
+      expect(stopRecorder.strayEvents).toEqual([]);
     },
   );
 
@@ -93,7 +93,7 @@ describe('a node that crashes at a port call', () => {
         await write(small, 1);
         small.cluster.node('n1').stop({ type: 'killed' });
         for (let time = 1; time <= 3; time++) {
-          const deaths = dies(small, { call, moment, nth });
+          const deaths = armCrash(small, { call, moment, nth });
           small.cluster.node('n1').start();
           await small.pass(2 * SECOND);
           expect(deaths.count).toBe(1);
@@ -116,12 +116,12 @@ describe('a node that crashes at a port call', () => {
       for (const moment of ['before', 'after'] as const) {
         for (const how of ['kill', 'power-failure'] as const) {
           const small = smallCluster({ seed: 'first', size: 1 });
-          const deaths = dies(small, { call, moment, how });
+          const deaths = armCrash(small, { call, moment, how });
           await small.pass(SECOND);
           expect(deaths.count).toBe(1);
           for (let time = 2; time <= 3; time++) {
             // With an existing log, recovery may not reach this call.
-            dies(small, { call, moment, how });
+            armCrash(small, { call, moment, how });
             small.cluster.node('n1').start();
             await small.pass(SECOND);
           }
@@ -140,7 +140,10 @@ describe('a node that crashes at a port call', () => {
       await write(small, 1);
       small.cluster.node('n1').stop({ type: 'killed' });
       for (const call of ['Disk.rename', 'Disk.remove'] as const) {
-        const deaths = dies(small, { call, moment: call === 'Disk.rename' ? 'before' : moment });
+        const deaths = armCrash(small, {
+          call,
+          moment: call === 'Disk.rename' ? 'before' : moment,
+        });
         small.cluster.node('n1').start();
         await small.pass(SECOND);
         expect(deaths.count).toBe(1);
@@ -159,7 +162,7 @@ describe('a node that crashes at a port call', () => {
       const link = { from: name('n1'), to: name('n2') };
       await small.play(() => control.cut([link]));
       const before = (await control.traffic(link)).heldBytes;
-      dies(small, { call: 'Network.send', moment });
+      armCrash(small, { call: 'Network.send', moment });
       await small.pass(2 * SECOND);
       return (await control.traffic(link)).heldBytes - before;
     };
@@ -184,7 +187,7 @@ describe('a node that crashes at a port call', () => {
         });
       };
       // Attaching to the disk detaches the process, so each case uses a separate run.
-      const deaths = dies(small, { call: 'Disk.append', moment });
+      const deaths = armCrash(small, { call: 'Disk.append', moment });
       await write(small, 2);
       return [deaths.count, await sizes()];
     };
@@ -198,7 +201,7 @@ test('a request is indeterminate if its node dies, and fails if the node is alre
   const small = smallCluster({ seed: 'clients' });
   await small.pass(SECOND);
   const client = small.cluster.connect(n1);
-  dies(small, { call: 'Disk.append' });
+  armCrash(small, { call: 'Disk.append' });
   const [lost] = await small.play(() =>
     Promise.all([
       client.invoke({ f: 'write', key: 'k', value: 1 }, 3 * SECOND),
@@ -313,15 +316,17 @@ test('a node that is killed while paused restarts unpaused', async () => {
 });
 
 test('a node whose fsync fails exits and is restarted automatically', async () => {
-  const mourning = mourner();
+  const stopRecorder = makeStopRecorder();
   const exits: unknown[] = [];
-  const small = smallCluster({ seed: 'failing', observers: [mourning] });
+  const small = smallCluster({ seed: 'failing', observers: [stopRecorder] });
   small.cluster.onUnexpectedExit((exit) => exits.push(exit));
   await small.pass(SECOND);
   small.cluster.node(n1).disk.failNextSync();
   await write(small, 1);
   await small.pass(3 * SECOND);
-  expect(mourning.stops).toMatchObject([{ incarnation: { node: 'n1' }, stop: { type: 'failed' } }]);
+  expect(stopRecorder.stops).toMatchObject([
+    { incarnation: { node: 'n1' }, stop: { type: 'failed' } },
+  ]);
   expect(exits).toEqual([{ node: 'n1', code: 74, signal: null }]);
   expect(small.cluster.node(n1)).toMatchObject({ pid: 2, isServing: true });
 });
@@ -341,12 +346,12 @@ test('killing a failed node cancels its automatic restart', async () => {
 });
 
 test('a node that throws an invariant error is reported as failed with that error', async () => {
-  const mourning = mourner();
+  const stopRecorder = makeStopRecorder();
   let isBroken = false;
   const small = smallCluster({
     seed: 'bug',
     size: 1,
-    observers: [mourning],
+    observers: [stopRecorder],
     rules: {
       mayServeRead(...given) {
         if (isBroken) throw new InvariantError('a planted bug');
@@ -357,13 +362,13 @@ test('a node that throws an invariant error is reported as failed with that erro
   await small.pass(SECOND);
   isBroken = true;
   expect(await read(small)).toMatchObject({ type: 'info' });
-  const [end] = mourning.stops;
+  const [end] = stopRecorder.stops;
   expect(end?.stop).toEqual({ type: 'failed', error: new InvariantError('a planted bug') });
 });
 
 test('a node with a corrupted log refuses to start on every attempt', async () => {
-  const mourning = mourner();
-  const small = smallCluster({ seed: 'refusing', observers: [mourning] });
+  const stopRecorder = makeStopRecorder();
+  const small = smallCluster({ seed: 'refusing', observers: [stopRecorder] });
   await small.pass(SECOND);
   for (let value = 1; value <= 20; value++) await write(small, value);
   expect(flipBits(small.cluster.node(n1).disk, makeRandom('flip'), 1)).toHaveLength(1);
@@ -371,7 +376,7 @@ test('a node with a corrupted log refuses to start on every attempt', async () =
   small.cluster.node(n1).start();
   await small.pass(5 * SECOND);
   expect(small.cluster.node(n1).state).toBe('down');
-  expect(mourning.stops.map(({ stop }) => stop.type)).toEqual(['killed', 'refused']);
+  expect(stopRecorder.stops.map(({ stop }) => stop.type)).toEqual(['killed', 'refused']);
   small.cluster.node(n1).start();
   await small.pass(SECOND);
   expect(small.cluster.node(n1).state).toBe('down');
@@ -381,7 +386,7 @@ test('a single node without fsync acknowledges a write immediately', async () =>
   const profile = { node: { ...PROFILE.node, fsync: { mode: 'never' } as const } };
   const small = smallCluster({ size: 1, profile });
   await small.pass(SECOND);
-  const askedNs = small.sim.now();
+  const sentNs = small.sim.now();
   expect(await write(small, 1)).toMatchObject({ type: 'ok' });
-  expect(small.sim.now() - askedNs).toBeLessThan(50 * MILLISECOND);
+  expect(small.sim.now() - sentNs).toBeLessThan(50 * MILLISECOND);
 });

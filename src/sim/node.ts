@@ -4,31 +4,31 @@ import type { Configuration } from '../raft/core/configuration.ts';
 import type { Rules } from '../raft/core/rules.ts';
 import type { NodeId } from '../raft/core/types.ts';
 import { Driver, type DriverOptions, type DriverStatus } from '../raft/driver/driver.ts';
-import type { ChangeAnswer, MembershipChange } from '../raft/driver/membership.ts';
+import type { ChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from '../raft/driver/ports.ts';
-import type { Answer, Request } from '../raft/driver/requests.ts';
+import type { StoreResponse, Request } from '../raft/driver/requests.ts';
 import { WalDamage } from '../raft/driver/wal.ts';
 import type { StateRules } from '../raft/kv/state-rules.ts';
-import type { HappeningKind } from './coverage/names.ts';
+import type { EnvironmentEventKind } from './coverage/names.ts';
 import type { SimDisk } from './disk/disk.ts';
 import type { Endpoint } from './network/link.ts';
 import type { SimNetwork } from './network/network.ts';
 import type { NodeClock } from './node-clock.ts';
 import { type CrashPoint, CrashPoints } from './faults/crash-points.ts';
-import { mortal, type PortCall, ProcessDied } from './node-ports.ts';
+import { makeCrashablePorts, type PortCall, ProcessDied } from './node-ports.ts';
 import { NodeTimer } from './node-timer.ts';
-import type { Life, SimObserver, Stop } from './observer.ts';
+import type { Incarnation, SimObserver, StopReason } from './observer.ts';
 import type { NodeProfile, RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A node's response, or `lost` if the node died before responding. */
-export type Reply = Answer | { readonly type: 'lost' };
-export type ChangeReply = ChangeAnswer | { readonly type: 'lost' };
+export type Reply = StoreResponse | { readonly type: 'lost' };
+export type ChangeReply = ChangeResponse | { readonly type: 'lost' };
 
 /** The default timeout of a membership change, in election timeouts. */
 const CHANGE_TIMEOUTS = 40;
 
-export interface SimNodeParts {
+export interface SimNodeOptions {
   readonly sim: Simulation;
   readonly node: NodeId;
   /** The initial configuration, used when the disk is empty. */
@@ -40,24 +40,24 @@ export interface SimNodeParts {
   readonly disk: SimDisk;
   readonly network: SimNetwork;
   readonly observer: Required<SimObserver>;
-  readonly planted?: PlantedParts | undefined;
+  readonly planted?: PlantedBugs | undefined;
 }
 
 /** The planted bugs that are not part of the Raft rules. */
-export interface PlantedParts {
+export interface PlantedBugs {
   readonly stateRules?: StateRules;
   /** Wrappers between the node and its ports. */
   readonly wrapDisk?: (disk: Disk) => Disk;
   readonly wrapNetwork?: (network: Network) => Network;
 }
 
-function itself<T>(port: T): T {
+function identity<T>(port: T): T {
   return port;
 }
 
 /** The state of a running process, discarded when the process dies. */
-interface Running {
-  readonly incarnation: Life;
+interface RunningProcess {
+  readonly incarnation: Incarnation;
   /** Undefined during recovery. */
   driver: Driver | undefined;
   /** The callbacks of pending client requests, by request id. */
@@ -69,7 +69,7 @@ interface Running {
   readonly inbox: (() => void)[];
 }
 
-function electionTimeoutOf(profile: NodeProfile, { number }: Life): RangeNs {
+function electionTimeoutOf(profile: NodeProfile, { number }: Incarnation): RangeNs {
   return number === 1
     ? profile.electionTimeout
     : (profile.nextElectionTimeout ?? profile.electionTimeout);
@@ -80,24 +80,24 @@ export class SimNode implements Endpoint {
   readonly node: NodeId;
   readonly clock: NodeClock;
   readonly disk: SimDisk;
-  readonly #options: SimNodeParts;
+  readonly #options: SimNodeOptions;
   readonly #random: Random;
   readonly #crashPoints = new CrashPoints();
   #incarnations = 0;
   #requests = 0;
-  #running: Running | undefined;
+  #running: RunningProcess | undefined;
   #isPaused = false;
   #hasPower = true;
   /** Incremented by every start and stop, which cancels earlier delayed starts. */
   #startGeneration = 0;
 
-  constructor(parts: SimNodeParts) {
-    this.#options = parts;
-    this.node = parts.node;
-    this.clock = parts.clock;
-    this.disk = parts.disk;
-    this.#random = parts.sim.random(`node/${parts.node}`);
-    parts.network.join(this);
+  constructor(options: SimNodeOptions) {
+    this.#options = options;
+    this.node = options.node;
+    this.clock = options.clock;
+    this.disk = options.disk;
+    this.#random = options.sim.random(`node/${options.node}`);
+    options.network.join(this);
   }
 
   get state(): 'up' | 'down' | 'off' {
@@ -134,8 +134,8 @@ export class SimNode implements Endpoint {
     if (this.#running !== undefined) return;
     this.#startGeneration += 1;
     this.#incarnations += 1;
-    const incarnation: Life = { node: this.node, number: this.#incarnations };
-    const running: Running = {
+    const incarnation: Incarnation = { node: this.node, number: this.#incarnations };
+    const running: RunningProcess = {
       incarnation,
       driver: undefined,
       waiting: new Map(),
@@ -162,16 +162,16 @@ export class SimNode implements Endpoint {
    */
   startAfter(ns: number): () => void {
     this.#startGeneration += 1;
-    const asked = this.#startGeneration;
+    const generation = this.#startGeneration;
     const start = (): void => {
-      if (asked === this.#startGeneration) this.start();
+      if (generation === this.#startGeneration) this.start();
     };
     this.#options.sim.after(ns, start);
     return start;
   }
 
   /** Stops the node until it is started again. A node that is already down can still lose power. */
-  stop(stop: Stop): void {
+  stop(stop: StopReason): void {
     const running = this.#running;
     const isPowerFailure = stop.type === 'power-failure';
     this.#startGeneration += 1;
@@ -206,7 +206,7 @@ export class SimNode implements Endpoint {
     // Queued disk results settle promises.
     this.#options.sim.settles();
     for (const act of running.inbox.splice(0)) this.#enter(running, act);
-    running.timer.look();
+    running.timer.reschedule();
   }
 
   /** Arms a crash point and returns a function that disarms it. */
@@ -288,13 +288,13 @@ export class SimNode implements Endpoint {
     });
   }
 
-  #whenRunning(act: (running: Running) => void): void {
+  #whenRunning(act: (running: RunningProcess) => void): void {
     const running = this.#running;
     if (running !== undefined) this.#enter(running, () => act(running));
   }
 
   /** Runs `act` as an event of the given incarnation's process. */
-  #enter(running: Running, act: () => void): void {
+  #enter(running: RunningProcess, act: () => void): void {
     if (this.#running !== running) return;
     if (this.#isPaused) return void running.inbox.push(act);
     try {
@@ -306,7 +306,7 @@ export class SimNode implements Endpoint {
     }
   }
 
-  #loseClients(running: Running | undefined, isPowerFailure: boolean): void {
+  #loseClients(running: RunningProcess | undefined, isPowerFailure: boolean): void {
     if (running === undefined) return;
     const waiting = [...running.waiting.values()];
     const waitingChanges = [...running.waitingChanges];
@@ -317,7 +317,7 @@ export class SimNode implements Endpoint {
     for (const done of waitingChanges) done({ type: 'lost' });
   }
 
-  async #boot(running: Running): Promise<void> {
+  async #boot(running: RunningProcess): Promise<void> {
     try {
       const { driver } = await Driver.start(this.#driverOptions(running));
       if (this.#running !== running) return driver.stop();
@@ -329,15 +329,15 @@ export class SimNode implements Endpoint {
     }
   }
 
-  #driverOptions(running: Running): DriverOptions {
+  #driverOptions(running: RunningProcess): DriverOptions {
     const { configuration, rules, profile, network, planted = {} } = this.#options;
     const { fsync } = profile;
     const { changeTimeoutNs = CHANGE_TIMEOUTS * profile.electionTimeout.maxNs } = profile;
-    const { stateRules, wrapDisk = itself, wrapNetwork = itself } = planted;
-    const ports = mortal({
+    const { stateRules, wrapDisk = identity, wrapNetwork = identity } = planted;
+    const ports = makeCrashablePorts({
       incarnation: {
         isAlive: () => this.#running === running,
-        entering: (call) => this.#entering(running, call),
+        enterCall: (call) => this.#entering(running, call),
         whenRunning: (act) => this.#enter(running, act),
       },
       disk: wrapDisk(this.disk.attach()),
@@ -390,12 +390,12 @@ export class SimNode implements Endpoint {
   }
 
   /** Creates a driver observer that reports nothing after the incarnation has died. */
-  #makeObserver(running: Running): DriverObserver {
+  #makeObserver(running: RunningProcess): DriverObserver {
     const { observer } = this.#options;
     const { incarnation } = running;
-    const alive = (tell: () => void): void => {
+    const alive = (notify: () => void): void => {
       if (this.#running !== running) throw new ProcessDied();
-      tell();
+      notify();
     };
     return {
       restored: (restored, torn) => alive(() => observer.started(incarnation, restored, torn)),
@@ -412,7 +412,7 @@ export class SimNode implements Endpoint {
   }
 
   /** @throws ProcessDied if the process is dead or dies before the call */
-  #entering(running: Running, call: PortCall): (() => void) | undefined {
+  #entering(running: RunningProcess, call: PortCall): (() => void) | undefined {
     if (this.#running !== running) throw new ProcessDied();
     const point = this.#crashPoints.count(call);
     if (point === undefined) return undefined;
@@ -421,7 +421,7 @@ export class SimNode implements Endpoint {
     throw new ProcessDied();
   }
 
-  #crash(running: Running, { moment, how, onCrash }: CrashPoint, call: PortCall): void {
+  #crash(running: RunningProcess, { moment, how, onCrash }: CrashPoint, call: PortCall): void {
     if (this.#running !== running) return;
     const detail = `${how} ${moment} ${call}`;
     this.#options.observer.happened({ kind: 'crashed-at-port', node: this.node, detail, call });
@@ -429,7 +429,7 @@ export class SimNode implements Endpoint {
     onCrash();
   }
 
-  #scheduler(running: Running): Scheduler {
+  #scheduler(running: RunningProcess): Scheduler {
     const { sim, turnNs } = this.#options;
     return {
       now: () => this.clock.now(),
@@ -438,8 +438,8 @@ export class SimNode implements Endpoint {
     };
   }
 
-  #clockChanged(kind: HappeningKind, detail: string): void {
+  #clockChanged(kind: EnvironmentEventKind, detail: string): void {
     this.#options.observer.happened({ kind, node: this.node, detail });
-    this.#running?.timer.look();
+    this.#running?.timer.reschedule();
   }
 }

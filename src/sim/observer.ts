@@ -1,22 +1,22 @@
-import type { ChangeAnswer, MembershipChange } from '../raft/driver/membership.ts';
-import type { Answer, Request } from '../raft/driver/requests.ts';
-import type { HappeningKind } from './coverage/names.ts';
+import type { ChangeResponse, MembershipChange } from '../raft/driver/membership.ts';
+import type { StoreResponse, Request } from '../raft/driver/requests.ts';
+import type { EnvironmentEventKind } from './coverage/names.ts';
 import type { PortCall } from './node-ports.ts';
-import type { Restored } from '../raft/core/core.ts';
-import type { Applied } from '../raft/kv/state-machine.ts';
+import type { RestoredState } from '../raft/core/core.ts';
+import type { ApplyOutcome } from '../raft/kv/state-machine.ts';
 import type { SnapshotEvent } from '../raft/driver/ports.ts';
 import type { WalRecords } from '../raft/driver/wal.ts';
 import type { Entry, Input, NodeId, Ready } from '../raft/core/types.ts';
 
 /** One incarnation of a node. Each restart begins a new incarnation on the same disk. */
-export interface Life {
+export interface Incarnation {
   readonly node: NodeId;
   /** The incarnation number, starting at 1. */
   readonly number: number;
 }
 
 /** Why a node went down. */
-export type Stop =
+export type StopReason =
   /** The process was killed, and the page cache survives. */
   | { readonly type: 'killed' }
   /** Unsynced data is lost or torn. */
@@ -32,34 +32,39 @@ export type Stop =
  */
 export interface SimObserver {
   /** Called when a node has finished recovery and joins the cluster. */
-  started?(incarnation: Life, restored: Restored, tornBytes: number): void;
-  stopped?(incarnation: Life, stop: Stop): void;
+  started?(incarnation: Incarnation, restored: RestoredState, tornBytes: number): void;
+  stopped?(incarnation: Incarnation, stop: StopReason): void;
   /** Called with the inputs and the output of each step of the Raft core. */
-  stepped?(incarnation: Life, inputs: readonly Input[], ready: Ready): void;
+  stepped?(incarnation: Incarnation, inputs: readonly Input[], ready: Ready): void;
   /** Called when records are written. They are durable once the file is synced to `end`. */
-  written?(incarnation: Life, file: string, end: number, records: readonly WalRecords[]): void;
+  written?(
+    incarnation: Incarnation,
+    file: string,
+    end: number,
+    records: readonly WalRecords[],
+  ): void;
   /** Called when the first `bytes` of a file have become durable. */
   synced?(node: NodeId, file: string, bytes: number): void;
   /** @param applied - the result of a command; undefined for other entries */
-  applied?(incarnation: Life, entry: Entry, applied: Applied | undefined): void;
+  applied?(incarnation: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void;
   /** Called for each snapshot event of a node. */
-  snapshot?(incarnation: Life, event: SnapshotEvent): void;
+  snapshot?(incarnation: Incarnation, event: SnapshotEvent): void;
   /** Called when a client request reaches a node. */
-  submitted?(incarnation: Life, request: number, what: Request): void;
+  submitted?(incarnation: Incarnation, request: number, what: Request): void;
   /** Called when a node sends a response. From then on the client may know the outcome. */
-  answered?(incarnation: Life, request: number, answer: Answer): void;
+  answered?(incarnation: Incarnation, request: number, answer: StoreResponse): void;
   /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
-  changeSubmitted?(incarnation: Life, request: number, change: MembershipChange): void;
+  changeSubmitted?(incarnation: Incarnation, request: number, change: MembershipChange): void;
   /** Called when a node responds to a membership change. */
-  changeAnswered?(incarnation: Life, request: number, answer: ChangeAnswer): void;
+  changeAnswered?(incarnation: Incarnation, request: number, answer: ChangeResponse): void;
   /** Called for environment events such as a lost message or a clock jump. */
-  happened?(what: Happening): void;
+  happened?(what: EnvironmentEvent): void;
 }
 
 /** An event of the simulated network, disks, clocks or processes. */
-export interface Happening {
+export interface EnvironmentEvent {
   /** The name of a `COVERAGE` counter, such as `message-lost`. */
-  readonly kind: HappeningKind;
+  readonly kind: EnvironmentEventKind;
   /** The affected node, if any. */
   readonly node?: NodeId;
   /** One line of trace text that does not repeat `kind` or `node`. */
@@ -71,7 +76,7 @@ export interface Happening {
 }
 
 /** Combines several observers into one. The methods are written out for speed. */
-export function tellAll(observers: readonly SimObserver[]): Required<SimObserver> {
+export function combineObservers(observers: readonly SimObserver[]): Required<SimObserver> {
   return {
     started(incarnation, restored, tornBytes) {
       for (const one of observers) one.started?.(incarnation, restored, tornBytes);

@@ -9,10 +9,10 @@ import { type Action, EventQueue } from './event-queue.ts';
  */
 const PROMISE_TURNS = 32;
 /** The number of microtask turns to run before an empty event queue counts as a deadlock. */
-const LAST_TURNS = 2000;
+const DRAIN_TURNS = 2000;
 const SETTLED = Promise.resolve();
 /** The number of events between yields to the event loop: tens of milliseconds of work. */
-const BREATH_EVENTS = 8192;
+const EVENTS_PER_YIELD = 8192;
 
 export interface DriveOptions {
   /** The event limit that stops a run which never ends. */
@@ -123,16 +123,16 @@ export class Simulation implements Clock {
         this.#hasSettled = false;
         for (let turn = 0; turn < PROMISE_TURNS; turn++) await SETTLED;
       }
-      if (this.#events % BREATH_EVENTS === BREATH_EVENTS - 1) {
+      if (this.#events % EVENTS_PER_YIELD === EVENTS_PER_YIELD - 1) {
         // Yielding to the real event loop drains all microtasks. Drain them in every run, so that
         // the event order is the same whether or not the caller yields.
-        for (let turn = 0; turn < LAST_TURNS; turn++) await SETTLED;
+        for (let turn = 0; turn < DRAIN_TURNS; turn++) await SETTLED;
         await yieldToEventLoop?.();
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (state.isDone) return work;
       if (this.#queue.size === 0) {
-        for (let turn = 0; turn < LAST_TURNS; turn++) await SETTLED;
+        for (let turn = 0; turn < DRAIN_TURNS; turn++) await SETTLED;
         if (state.isDone) return work;
         if (this.#queue.size === 0)
           throw new InvariantError('the simulation is deadlocked: no events are pending');

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { isRefused, WalLives } from './testing/wal-lives.ts';
+import { isRefused, WalCrashTester } from './testing/wal-crash-tester.ts';
 
 /** The cases that the seeds must each reach several times, or the test would prove little. */
-const OCCURS = [
+const REQUIRED_CASES = [
   'torn-none',
   'torn-prefix',
   'torn-whole',
@@ -50,36 +50,36 @@ const OCCURS = [
   'ended at sync-directory',
 ];
 
-function add(sum: Map<string, number>, lives: WalLives): void {
-  for (const [what, count] of lives.counts) sum.set(what, (sum.get(what) ?? 0) + count);
+function add(sum: Map<string, number>, tester: WalCrashTester): void {
+  for (const [what, count] of tester.counts) sum.set(what, (sum.get(what) ?? 0) + count);
 }
 
 test('after any crash the WAL holds exactly the durable or previously recovered entries, in order', async () => {
   const sum = new Map<string, number>();
   for (let seed = 1; seed <= 1500; seed++) {
-    const lives = new WalLives(seed);
+    const tester = new WalCrashTester(seed);
     try {
-      await lives.run(8);
-      await lives.reopen();
+      await tester.run(8);
+      await tester.reopen();
     } catch (cause) {
       throw new Error(`seed ${seed}`, { cause });
     }
-    add(sum, lives);
+    add(sum, tester);
   }
-  const rare = OCCURS.filter((what) => (sum.get(what) ?? 0) < 5);
+  const rare = REQUIRED_CASES.filter((what) => (sum.get(what) ?? 0) < 5);
   expect(rare, 'cases that occurred too rarely').toEqual([]);
 });
 
 test('WAL recovery rejects a bit flip in a non-final batch unless the batch is no longer needed', async () => {
   const counts = { refused: 0, whole: 0 };
   for (let seed = 1; seed <= 500; seed++) {
-    const lives = new WalLives(seed);
-    await lives.run(4);
-    if (!(await lives.flip())) continue;
-    const wasRefused = await isRefused(lives);
+    const tester = new WalCrashTester(seed);
+    await tester.run(4);
+    if (!(await tester.flip())) continue;
+    const wasRefused = await isRefused(tester);
     counts[wasRefused ? 'refused' : 'whole'] += 1;
     // A second recovery must reach the same result.
-    expect(await isRefused(lives), `seed ${seed}, second recovery`).toBe(wasRefused);
+    expect(await isRefused(tester), `seed ${seed}, second recovery`).toBe(wasRefused);
   }
   expect(counts.refused).toBeGreaterThan(200);
   // In these cases the flip hit a segment that a snapshot had made obsolete.
@@ -89,11 +89,11 @@ test('WAL recovery rejects a bit flip in a non-final batch unless the batch is n
 test('WAL recovery rejects a log with a missing segment unless no entry was lost', async () => {
   const counts = { refused: 0, whole: 0 };
   for (let seed = 1; seed <= 500; seed++) {
-    const lives = new WalLives(seed);
-    await lives.run(5);
-    await lives.reopen();
-    if (!(await lives.loseSegment())) continue;
-    counts[(await isRefused(lives)) ? 'refused' : 'whole'] += 1;
+    const tester = new WalCrashTester(seed);
+    await tester.run(5);
+    await tester.reopen();
+    if (!(await tester.loseSegment())) continue;
+    counts[(await isRefused(tester)) ? 'refused' : 'whole'] += 1;
   }
   expect(counts.refused).toBeGreaterThan(200);
   // In these cases an earlier recovery had copied the segment's only batch.

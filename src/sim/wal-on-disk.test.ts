@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { defined } from '../lib/assert.ts';
 import { type Entry, logIndex, nodeId, term } from '../raft/core/types.ts';
 import { Wal, WalDamage } from '../raft/driver/wal.ts';
-import { firstBatchOf, segmentName } from '../raft/driver/wal-segments.ts';
-import { LoneDisk } from './testing/lone-disk.ts';
+import { parseSegmentName, segmentName } from '../raft/driver/wal-segments.ts';
+import { DiskFixture } from './testing/disk-fixture.ts';
 
 function entry(index: number): Entry {
   const data = new Uint8Array(600).fill(index);
@@ -12,7 +12,7 @@ function entry(index: number): Entry {
 
 /** Opens the WAL. `persist` resolves when the entry is durable and rejects if the WAL fails. */
 async function open(
-  lone: LoneDisk,
+  lone: DiskFixture,
   node: string = 'n1',
 ): Promise<{ found: number; persist: (index: number) => Promise<void> }> {
   const failed = Promise.withResolvers<never>();
@@ -40,7 +40,7 @@ const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
 test('WAL recovery rewrites a batch that is only in the page cache after a failed fsync', async () => {
   let relied = 0;
   for (const seed of SEEDS) {
-    const lone = new LoneDisk(seed);
+    const lone = new DiskFixture(seed);
     await lone.drive(async () => {
       const { persist } = await open(lone);
       await persist(1);
@@ -58,7 +58,7 @@ test('WAL recovery rewrites a batch that is only in the page cache after a faile
 
 test("WAL recovery recreates a segment's directory entry after a failed directory sync", async () => {
   for (const seed of SEEDS) {
-    const lone = new LoneDisk(seed);
+    const lone = new DiskFixture(seed);
     await lone.drive(async () => {
       const { persist } = await open(lone);
       lone.tap = (event) => {
@@ -83,13 +83,13 @@ test("WAL recovery recreates a segment's directory entry after a failed director
 });
 
 test('WAL recovery ignores a leftover segment that reappears after its removal', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
     for (let i = 1; i <= 6; i++) await persist(i);
     lone.disk.kill();
     const handle = lone.disk.attach();
-    const numbers = (await handle.list()).flatMap((name) => firstBatchOf(name) ?? []);
+    const numbers = (await handle.list()).flatMap((name) => parseSegmentName(name) ?? []);
     const last = Math.max(...numbers);
     const between = defined(
       Array.from({ length: last }, (_, i) => i + 1).find((number) => !numbers.includes(number)),
@@ -105,7 +105,7 @@ test('WAL recovery ignores a leftover segment that reappears after its removal',
 });
 
 test('WAL recovery rejects an empty segment beyond the end of the log as evidence of lost data', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
     await persist(1);
@@ -117,7 +117,7 @@ test('WAL recovery rejects an empty segment beyond the end of the log as evidenc
 });
 
 test('WAL recovery fails on a full disk or a read error without losing entries', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
     for (let i = 1; i <= 5; i++) await persist(i);
@@ -137,12 +137,12 @@ test('WAL recovery fails on a full disk or a read error without losing entries',
 });
 
 test("WAL recovery rejects another node's directory and leaves it unchanged", async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
     await persist(1);
-    const before = lone.disk.settledFiles();
+    const before = lone.disk.durableFiles();
     await expect(open(lone, 'n2')).rejects.toThrow(/node n1/);
-    expect(lone.disk.settledFiles()).toEqual(before);
+    expect(lone.disk.durableFiles()).toEqual(before);
   });
 });

@@ -12,7 +12,7 @@ export interface ClientBug {
   readonly clientSees: string;
   readonly source: string;
   /** Returns a fake completion that replaces the operation, or undefined to run it normally. */
-  readonly lie: (
+  readonly fakeCompletion: (
     invocation: Invocation,
     memory: SharedReadHistory,
   ) => Extract<Completion, { readonly type: 'ok' }> | undefined;
@@ -52,23 +52,29 @@ function isSame(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-export const READS: ReadonlySet<string> = new Set(['read', 'get']);
-export const WRITES: ReadonlySet<string> = new Set(['write', 'put', 'add', 'append', 'enqueue']);
+export const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get']);
+export const WRITE_FUNCTIONS: ReadonlySet<string> = new Set([
+  'write',
+  'put',
+  'add',
+  'append',
+  'enqueue',
+]);
 
 const losesWrites: ClientBug = {
   name: 'client-loses-writes',
   clientSees: `one write in ${BUG_PERIOD} is acknowledged but never reaches the store`,
   source: 'any store that acknowledges a write before storing it',
-  lie: ({ f, value }, memory) =>
-    WRITES.has(f) && memory.isDue(f) ? { type: 'ok', value } : undefined,
+  fakeCompletion: ({ f, value }, memory) =>
+    WRITE_FUNCTIONS.has(f) && memory.isDue(f) ? { type: 'ok', value } : undefined,
 };
 
 const readsStaleValues: ClientBug = {
   name: 'client-reads-old-values',
   clientSees: `one read in ${BUG_PERIOD} returns an overwritten value`,
   source: 'any store that reads from a lagging replica',
-  lie(invocation, memory) {
-    if (!READS.has(invocation.f)) return undefined;
+  fakeCompletion(invocation, memory) {
+    if (!READ_FUNCTIONS.has(invocation.f)) return undefined;
     const old = memory.previousRead(invocation);
     return old !== undefined && memory.isDue(invocation.f) ? old : undefined;
   },
@@ -82,7 +88,7 @@ export const INVENTS_VALUES: ClientBug = {
   name: 'client-invents-values',
   clientSees: `one read in ${BUG_PERIOD} within transactions returns a value that was never written`,
   source: 'any store that corrupts data',
-  lie: () => undefined,
+  fakeCompletion: () => undefined,
   distort(microOps, memory) {
     if (!Array.isArray(microOps)) return microOps;
     return microOps.map((microOp: Json): Json => {
@@ -101,7 +107,7 @@ export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
 );
 
 /** Wraps a target so that its clients have the bug. */
-export function withClientBug(target: Target, { lie, distort }: ClientBug): Target {
+export function withClientBug(target: Target, { fakeCompletion, distort }: ClientBug): Target {
   const memory = new SharedReadHistory();
   return {
     ...target,
@@ -109,10 +115,10 @@ export function withClientBug(target: Target, { lie, distort }: ClientBug): Targ
       const client = target.connect(url, options);
       return {
         async invoke(invocation, deadlineNs) {
-          const faked = lie(invocation, memory);
+          const faked = fakeCompletion(invocation, memory);
           if (faked !== undefined) return faked;
           const completion = await client.invoke(invocation, deadlineNs);
-          if (READS.has(invocation.f)) memory.recordRead(invocation, completion);
+          if (READ_FUNCTIONS.has(invocation.f)) memory.recordRead(invocation, completion);
           if (distort === undefined || completion.type !== 'ok') return completion;
           return { ...completion, value: distort(completion.value, memory) };
         },

@@ -10,7 +10,7 @@ import { makeRaftTarget } from './raft/index.ts';
 import { makeRedisTarget } from './redis/index.ts';
 import { makeRedlockTarget } from './redis/redlock/index.ts';
 import { makeZooKeeperTarget } from './zookeeper/index.ts';
-import { misfit } from './workload-fit.ts';
+import { findWorkloadMismatch } from './workload-compatibility.ts';
 
 /** The built-in targets, by their `--target` names. */
 export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => Target>([
@@ -36,6 +36,6 @@ export function targetsFor(workload: Workload): readonly string[] {
     const target = make();
     const settings = target.resolveSettings({});
     const promise = target.promises({ readMode: target.readModes[0] ?? '', settings });
-    return misfit(target, promise, workload) === undefined ? [name] : [];
+    return findWorkloadMismatch(target, promise, workload) === undefined ? [name] : [];
   });
 }

@@ -12,7 +12,7 @@ test('withKeyPrefix adds the prefix to every key and changes nothing else', asyn
     functions: ['read'],
     promises: () => ({ consistency: 'linearizable' }),
     resolveSettings: (settings) => settings,
-    requests: { requestOf: ({ key }) => ({ method: 'GET', path: `/${key}` }) },
+    requests: { buildRequest: ({ key }) => ({ method: 'GET', path: `/${key}` }) },
     probe: async () => ({}),
     connect: () => ({
       async invoke(invocation) {
@@ -25,7 +25,7 @@ test('withKeyPrefix adds the prefix to every key and changes nothing else', asyn
   const prefixed = withKeyPrefix(target, 'run7-');
   expect(prefixed).toMatchObject({ name: 'some', readModes: ['a'] });
   const read = { f: 'read', key: 'k1', value: null };
-  const request = prefixed.requests?.requestOf(read, { readMode: 'a', model: 'register' });
+  const request = prefixed.requests?.buildRequest(read, { readMode: 'a', model: 'register' });
   expect(request).toMatchObject({ path: '/run7-k1' });
   {
     await using client = prefixed.connect('x:', {

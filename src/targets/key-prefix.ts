@@ -10,7 +10,7 @@ type Json = Invocation['value'];
 export function withKeyPrefix(target: Target, prefix: string): Target {
   const { requests } = target;
   const addPrefix = (invocation: Invocation): Invocation =>
-    hasKeysInParts(invocation)
+    isMultiKeyTransaction(invocation)
       ? { ...invocation, value: renameKeys(invocation.value, (key) => `${prefix}${key}`) }
       : { ...invocation, key: `${prefix}${invocation.key ?? ''}` };
   const removePrefix = (key: string): string =>
@@ -21,7 +21,8 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
       ? {}
       : {
           requests: {
-            requestOf: (invocation, options) => requests.requestOf(addPrefix(invocation), options),
+            buildRequest: (invocation, options) =>
+              requests.buildRequest(addPrefix(invocation), options),
           },
         }),
     connect(url, options) {
@@ -29,7 +30,7 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
       return {
         async invoke(invocation, deadlineNs) {
           const completion = await client.invoke(addPrefix(invocation), deadlineNs);
-          if (completion.type !== 'ok' || !hasKeysInParts(invocation)) return completion;
+          if (completion.type !== 'ok' || !isMultiKeyTransaction(invocation)) return completion;
           return { ...completion, value: renameKeys(completion.value, removePrefix) };
         },
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
@@ -39,7 +40,7 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
 }
 
 /** Detects a transaction with a key in each step: `[["append","k1",5],["r","k2",null]]`. */
-export function hasKeysInParts({ f, key }: Invocation): boolean {
+export function isMultiKeyTransaction({ f, key }: Invocation): boolean {
   return f === 'txn' && key === undefined;
 }
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { commonHost, layOut, portsFrom } from '../clusters/local/ports.ts';
+import { commonHost, assignPorts, portsFrom } from '../clusters/local/ports.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { LaunchRequest } from '../contracts/target.ts';
-import { consulNode, type KeptConsul } from './consul/launch.ts';
+import { consulNode, type ConsulLaunch } from './consul/launch.ts';
 import { galeraNode } from './mariadb/galera.ts';
 import { zooKeeperNode } from './zookeeper/launch.ts';
 
@@ -12,7 +12,7 @@ const JAVA = { file: 'java', env: {}, isFetched: true };
 const PROGRAM = { ...JAVA, root: '/', runtime: JAVA };
 
 function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
-  const { nodes, dialerPort } = layOut(NODES, RANGE);
+  const { nodes, dialerPort } = assignPorts(NODES, RANGE);
   const host = '127.0.0.1';
   const hosts = Object.fromEntries(NODES.map((node) => [node, commonHost(NODES, node)]));
   return nodes.map((own) => ({
@@ -35,7 +35,7 @@ function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
 const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly string[]>> = {
   consul(request) {
     const spec = consulNode(request, { program: PROGRAM, wrapper: ['node', 'wrapper'] });
-    const { args }: Pick<KeptConsul, 'args'> =
+    const { args }: Pick<ConsulLaunch, 'args'> =
       request.common === undefined ? spec : JSON.parse(spec.args[1] ?? '');
     const flag = (name: string) => args.find((arg) => arg.startsWith(`-${name}=`))?.split('=')[1];
     return [

@@ -11,7 +11,7 @@ function prepareRequest(
   model = 'cas-register',
   invocation = read,
 ) {
-  return target.requests?.requestOf(invocation, { readMode, model });
+  return target.requests?.buildRequest(invocation, { readMode, model });
 }
 
 test('the raft and etcd targets convert an operation to an HTTP request in the given read mode', () => {

@@ -1,14 +1,14 @@
 import type { Invocation } from '../../src/contracts/client.ts';
-import type { Asked, Draw, Source } from '../../src/contracts/workload.ts';
+import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { DONE, invoke, WAIT_FOR_COMPLETION } from './draws.ts';
 
 /** Returns an endless source that calls `draw` for each operation. */
-export function each(draw: (request: Asked) => Invocation): Source {
+export function each(draw: (request: DrawRequest) => Invocation): OperationSource {
   return { next: (request) => invoke(draw(request)) };
 }
 
 /** Limits `source` to its first `count` operations. */
-export function limit(count: number, source: Source): Source {
+export function limit(count: number, source: OperationSource): OperationSource {
   let left = count;
   return {
     next(request): Draw {
@@ -22,7 +22,7 @@ export function limit(count: number, source: Source): Source {
 }
 
 /** Limits the concurrency of `source`. Further clients wait until an operation completes. */
-export function atMost(operations: number, source: Source): Source {
+export function atMost(operations: number, source: OperationSource): OperationSource {
   // A process has one operation at a time, so its id identifies the pending operation.
   const pending = new Set<number>();
   return {
@@ -43,7 +43,9 @@ export function atMost(operations: number, source: Source): Source {
  * Forwards completions to the sources that need them. If none does, the result has no `completed`
  * method, so that such a workload pays nothing for completions.
  */
-export function forwardCompletions(sources: readonly Source[]): Pick<Source, 'completed'> {
+export function forwardCompletions(
+  sources: readonly OperationSource[],
+): Pick<OperationSource, 'completed'> {
   const listeners = sources.filter((source) => 'completed' in source);
   if (listeners.length === 0) return {};
   return {

@@ -1,17 +1,17 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Source } from '../../src/contracts/workload.ts';
+import type { OperationSource } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
 import { atMost, each, limit } from './base.ts';
 import { KeyRotation } from './key-rotation.ts';
 import { mix } from './mix.ts';
-import { type Done, drive, type Trace } from './testing/drive.ts';
+import { type DrivenOperation, drive, type Trace } from './testing/drive.ts';
 import { stagger } from './testing/waiting-sources.ts';
 
-const endless = (f: string): Source => each(() => ({ f, value: 0 }));
-const some = (f: string, count: number): Source => limit(count, endless(f));
+const endless = (f: string): OperationSource => each(() => ({ f, value: 0 }));
+const some = (f: string, count: number): OperationSource => limit(count, endless(f));
 const names = ({ operations }: Trace): string[] => operations.map(({ invocation }) => invocation.f);
-const of = ({ operations }: Trace, f: string): Done[] =>
+const of = ({ operations }: Trace, f: string): DrivenOperation[] =>
   operations.filter(({ invocation }) => invocation.f === f);
 
 const seeds = fc.record({ seed: fc.string(), clients: fc.integer({ min: 1, max: 8 }) });
@@ -94,7 +94,7 @@ describe('mix', () => {
 describe('key rotation', () => {
   const rotation = (seed: string, change: { keyOps?: number; perKey?: number } = {}) => {
     const { keyOps = 10, perKey = Infinity } = change;
-    const source = (key: string): Source =>
+    const source = (key: string): OperationSource =>
       limit(
         perKey,
         each(() => ({ f: 'read', key, value: null })),
@@ -156,7 +156,7 @@ describe('key rotation', () => {
 
   test('a key rotation forwards completions to the source of each key', () => {
     // Without completions, each key would wait forever after its first operation.
-    const source = (key: string): Source =>
+    const source = (key: string): OperationSource =>
       atMost(
         1,
         each(() => ({ f: 'read', key, value: null })),
@@ -174,21 +174,28 @@ interface Recipe {
   /** Whether a limit may prevent some operations from being drawn. */
   readonly cuts: boolean;
   readonly operations: number;
-  readonly build: (clients: number) => Source;
+  readonly build: (clients: number) => OperationSource;
 }
 
 const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
   const children = fc.array(tie('tree'), { minLength: 1, maxLength: 3 });
-  const several = (name: string, build: (parts: readonly Recipe[], clients: number) => Source) =>
+  const several = (
+    name: string,
+    build: (parts: readonly Recipe[], clients: number) => OperationSource,
+  ) =>
     children.map((parts): Recipe => ({
       text: `${name}(${parts.map(({ text }) => text).join(', ')})`,
       cuts: parts.some(({ cuts }) => cuts),
       operations: parts.reduce((sum, { operations }) => sum + operations, 0),
       build: (clients) => build(parts, clients),
     }));
-  const all = (parts: readonly Recipe[], clients: number): Source[] =>
+  const all = (parts: readonly Recipe[], clients: number): OperationSource[] =>
     parts.map((part) => part.build(clients));
-  const one = (name: string, cuts: boolean, build: (source: Source, n: number) => Source) =>
+  const one = (
+    name: string,
+    cuts: boolean,
+    build: (source: OperationSource, n: number) => OperationSource,
+  ) =>
     fc.tuple(tie('tree'), fc.integer({ min: 0, max: 40 })).map(([part, n]): Recipe => ({
       text: `${name}(${n}, ${part.text})`,
       cuts: cuts || part.cuts,

@@ -1,5 +1,5 @@
 import type { Completion, Invocation } from '../../src/contracts/client.ts';
-import type { Asked, Draw, Source } from '../../src/contracts/workload.ts';
+import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
 import { DONE, earlier } from './draws.ts';
@@ -13,12 +13,12 @@ export interface KeyRotationOptions {
   /** How many recent keys stay unfinished for final reads. It includes all active keys. */
   readonly lastKeysMax: number;
   /** Creates the operations of one key. Each must carry that key. */
-  readonly source: (key: string) => Source;
+  readonly source: (key: string) => OperationSource;
 }
 
 interface ActiveKey {
   readonly key: string;
-  readonly source: Source;
+  readonly source: OperationSource;
   operationsLeft: number;
 }
 
@@ -27,7 +27,7 @@ interface ActiveKey {
  * when its source ends. Checking one register is exponential in the worst case, so per-key
  * histories must stay short.
  */
-export class KeyRotation implements Source {
+export class KeyRotation implements OperationSource {
   readonly #options: KeyRotationOptions;
   readonly #random: Random;
   readonly #totalWeight: number;
@@ -50,14 +50,14 @@ export class KeyRotation implements Source {
     this.#isListening = this.#slots.some(({ source }) => source.completed !== undefined);
   }
 
-  next(asked: Asked): Draw {
+  next(request: DrawRequest): Draw {
     const first = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
-    const draw = this.#drawFrom(first, asked);
+    const draw = this.#drawFrom(first, request);
     if (draw.type !== 'wait') return draw;
     let wait = draw;
     for (let slot = 0; slot < this.#slots.length; slot++) {
       if (slot === first) continue;
-      const other = this.#drawFrom(slot, asked);
+      const other = this.#drawFrom(slot, request);
       if (other.type !== 'wait') return other;
       wait = earlier(wait, other);
     }
@@ -74,8 +74,8 @@ export class KeyRotation implements Source {
     const active = this.#slots.map(({ key }) => key);
     // A cold key may be old but still active, so active keys are always included.
     const retired = this.#recent.filter((key) => !active.includes(key));
-    const room = this.#options.lastKeysMax - active.length;
-    return [...retired.slice(Math.max(0, retired.length - room)), ...active];
+    const capacity = this.#options.lastKeysMax - active.length;
+    return [...retired.slice(Math.max(0, retired.length - capacity)), ...active];
   }
 
   /** Returns, once each, the keys that neither `next` nor `lastKeys` will use again. */
@@ -85,13 +85,13 @@ export class KeyRotation implements Source {
     return finished;
   }
 
-  #drawFrom(slot: number, asked: Asked): Draw {
+  #drawFrom(slot: number, request: DrawRequest): Draw {
     if (this.#isDone) return DONE;
     let active = defined(this.#slots[slot], 'a slot always holds a key');
-    let draw = active.source.next(asked);
+    let draw = active.source.next(request);
     if (draw.type === 'done') {
       active = this.#replace(slot);
-      draw = active.source.next(asked);
+      draw = active.source.next(request);
       // If a new key has no operations at all, further keys would have none either.
       if (draw.type === 'done') this.#isDone = true;
     }

@@ -1,44 +1,44 @@
-import type { Asked, Draw, Source } from '../../src/contracts/workload.ts';
+import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
 import { DONE, earlier } from './draws.ts';
 import { forwardCompletions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
-export interface Share {
+export interface WeightedSource {
   /** A positive weight, relative to the sum over all sources that are not exhausted. */
   readonly weight: number;
-  readonly source: Source;
+  readonly source: OperationSource;
 }
 
 /**
  * Draws each operation from one of several sources by weight. If the chosen source must wait,
  * another one is used. An exhausted source's share goes to the rest.
  */
-export function mix(shares: readonly Share[], random: Random): Source {
+export function mix(shares: readonly WeightedSource[], random: Random): OperationSource {
   assert(
     shares.every(({ weight }) => weight > 0),
     'every source of a mix has a positive weight',
   );
   const weights = shares.map(({ weight }) => weight);
-  const ask = (position: number, asked: Asked): Draw => {
-    const draw = shares[position]?.source.next(asked) ?? DONE;
+  const drawFrom = (position: number, request: DrawRequest): Draw => {
+    const draw = shares[position]?.source.next(request) ?? DONE;
     if (draw.type === 'done') weights[position] = 0;
     return draw;
   };
   return {
-    next(asked) {
+    next(request) {
       for (;;) {
         const total = sum(weights);
         if (total === 0) return DONE;
         const first = pickWeighted(weights, total, random);
-        const draw = ask(first, asked);
+        const draw = drawFrom(first, request);
         if (draw.type === 'invoke') return draw;
         if (draw.type === 'done') continue;
         let wait = draw;
         for (const i of weights.keys()) {
           if (i === first || weights[i] === 0) continue;
-          const other = ask(i, asked);
+          const other = drawFrom(i, request);
           if (other.type === 'invoke') return other;
           if (other.type === 'wait') wait = earlier(wait, other);
         }

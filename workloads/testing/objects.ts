@@ -25,7 +25,7 @@ export const FLAWS: Readonly<Record<string, readonly string[]>> = {
 /** The `forgotten` flaw loses writes older than this, like a member without a snapshot. */
 const OLD_NS = 8 * SECOND;
 
-export interface ObjectsParts {
+export interface ObjectsOptions {
   readonly now: () => number;
   /** Returns whether the named flaw triggers this time. */
   readonly isDue: (flaw: string) => boolean;
@@ -51,7 +51,7 @@ interface Lock {
  * store.
  */
 export class Objects {
-  readonly #options: ObjectsParts;
+  readonly #options: ObjectsOptions;
   readonly #cells = new Map<string, Json>();
   readonly #before = new Map<string, Json>();
   readonly #writtenNs = new Map<string, number>();
@@ -59,7 +59,7 @@ export class Objects {
   readonly #locks = new Map<string, Lock>();
   readonly #namespaces = new Map<string, Namespace>();
 
-  constructor(parts: ObjectsParts) {
+  constructor(parts: ObjectsOptions) {
     this.#options = parts;
   }
 
@@ -197,26 +197,26 @@ export class Objects {
   #transact(group: string, value: Json): Done {
     const parts = value as readonly (readonly [string, string, Json])[];
     const at = (letter: string): string => `${group}/${letter}`;
-    const holds = parts.every(([word, letter, wanted]) => {
+    const holds = parts.every(([kind, letter, wanted]) => {
       const isOld = this.#before.has(at(letter)) && this.#isDue('compared-with-old');
       const found = (isOld ? this.#before : this.#cells).get(at(letter)) ?? null;
-      return word !== 'if' || found === wanted;
+      return kind !== 'if' || found === wanted;
     });
     if (!holds) return { value, applied: false };
     const isHalf = this.#isDue('half');
     let changes = 0;
     const isSeenInPart = this.#isDue('seen-in-part');
-    const answers = parts.map(([word, letter, its]): Json => {
-      if (word === 'if') return [word, letter, its];
-      if (word === 'read') {
+    const answers = parts.map(([kind, letter, its]): Json => {
+      if (kind === 'if') return [kind, letter, its];
+      if (kind === 'read') {
         // Show key "a" as it was before its last change, and the others as they are.
         const isOld = isSeenInPart && letter === 'a' && this.#before.has(at(letter));
-        return [word, letter, (isOld ? this.#before : this.#cells).get(at(letter)) ?? null];
+        return [kind, letter, (isOld ? this.#before : this.#cells).get(at(letter)) ?? null];
       }
       const isTooMuch = typeof its === 'number' && this.#isDue('overdrawn');
       const left = isTooMuch ? its - 1_000 : its;
-      if (changes++ === 0 || !isHalf) this.#write(at(letter), word === 'delete' ? null : left);
-      return [word, letter, its];
+      if (changes++ === 0 || !isHalf) this.#write(at(letter), kind === 'delete' ? null : left);
+      return [kind, letter, its];
     });
     return { value: answers };
   }

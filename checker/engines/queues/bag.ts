@@ -2,13 +2,13 @@ import { assert } from '../../assert.ts';
 import type { Model } from '../../models/model.ts';
 import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
-import { assignCrashedTakes, settleEmpties } from './crashed-takes.ts';
+import { assignCrashedTakes, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
 import type { EmptyPoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { BYTES_PER_ROW, pairValues, Refutation, type Pairs } from './pairs.ts';
+import { BYTES_PER_ROW, pairValues, BestRefutation, type ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
-import { gaveUp } from '../wgl/slots.ts';
+import { unknownDecision } from '../wgl/slots.ts';
 
 /*
  * Decides unordered queues of unique values, with any crashed operations. The running time is O(n),
@@ -24,7 +24,7 @@ import { gaveUp } from '../wgl/slots.ts';
  * see `crashed-takes.ts`.
  */
 
-export const bag: Engine = {
+export const bagEngine: Engine = {
   name: 'bag',
   prepare(table: Table, model: Model) {
     if (model.structure !== 'bag') return undefined;
@@ -36,16 +36,16 @@ export const bag: Engine = {
   },
 };
 
-function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return gaveUp('memory');
+function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
   const need = new Int32Array(pairs.size).fill(NEVER);
-  const placed = settleEmpties(pairs, new Refutation());
+  const placed = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
   assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
-  if (budget.now() >= budget.deadlineNs) return gaveUp('time');
-  return { type: 'linearizable', order: orderOf(pairs, need, placed) };
+  if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
+  return { type: 'linearizable', order: buildOrder(pairs, need, placed) };
 }
 
 /**
@@ -58,12 +58,16 @@ function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
  * - A crashed take is linearized at the first such point after the put of its value returned. So
  *   the crashed takes at a point remove all values, and their assignment to values is irrelevant.
  */
-function orderOf(pairs: Pairs, need: Int32Array, { rowAt, nextRow }: EmptyPoints): Int32Array {
+function buildOrder(
+  pairs: ValuePairs,
+  need: Int32Array,
+  { rowAt, nextRow }: EmptyPoints,
+): Int32Array {
   const { putInvoke, putReturn, takeInvoke, putRow, takeRow, valueOf, table } = pairs;
   const { events } = table;
   const order = new Int32Array(table.size);
   let length = 0;
-  const latest = latestPoints(rowAt);
+  const latest = previousEmptyPoints(rowAt);
   // Linked lists of the puts and crashed takes that are delayed to each point where the bag is
   // empty.
   const firstPut = new Int32Array(events.length).fill(NONE);
@@ -106,7 +110,7 @@ function orderOf(pairs: Pairs, need: Int32Array, { rowAt, nextRow }: EmptyPoints
 }
 
 /** Returns, for each point, the last earlier point at which the bag is empty, or NONE. */
-function latestPoints(rowAt: Int32Array): Int32Array {
+function previousEmptyPoints(rowAt: Int32Array): Int32Array {
   const latest = new Int32Array(rowAt.length + 1);
   let point = NONE;
   for (let rank = 0; rank < latest.length; rank++) {

@@ -1,9 +1,14 @@
 import { assert } from '../../assert.ts';
 import { NEVER } from '../../history/table.ts';
-import type { Refuted } from '../decision.ts';
-import { conflictOfEmpty, countInside, placeEmpties, type EmptyPoints } from './empties.ts';
+import type { NotLinearizable } from '../decision.ts';
+import {
+  buildEmptyTakeConflict,
+  countCertainlyPresent,
+  linearizeEmptyTakes,
+  type EmptyPoints,
+} from './empties.ts';
 import { NONE } from '../numbering.ts';
-import type { Pairs, Refutation } from './pairs.ts';
+import type { ValuePairs, BestRefutation } from './pairs.ts';
 
 /*
  * Decides which values the crashed takes (dequeues or pops) removed.
@@ -51,7 +56,7 @@ import type { Pairs, Refutation } from './pairs.ts';
  */
 
 /** Returns, for each rank, the crashed takes invoked before it minus the values due by then. */
-function slackOf(pairs: Pairs, need: Int32Array): Int32Array {
+function computeSlack(pairs: ValuePairs, need: Int32Array): Int32Array {
   const { crashedTakes, table, size, takeRow } = pairs;
   const slack = new Int32Array(table.events.length + 1);
   for (let i = 0; i < crashedTakes.length; i++) {
@@ -77,8 +82,8 @@ function slackOf(pairs: Pairs, need: Int32Array): Int32Array {
  * @param need - the rank before which each value must be gone. Values with a completed take are
  *   ignored.
  */
-export function firstShortage(pairs: Pairs, need: Int32Array): number {
-  return slackOf(pairs, need).findIndex((slack) => slack < 0);
+export function findFirstShortage(pairs: ValuePairs, need: Int32Array): number {
+  return computeSlack(pairs, need).findIndex((slack) => slack < 0);
 }
 
 /**
@@ -88,11 +93,14 @@ export function firstShortage(pairs: Pairs, need: Int32Array): number {
  *
  * @param refutation - the refutations found so far. If there is one, the best is returned.
  */
-export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints | Refuted {
-  const counts = countInside(pairs);
-  const certain = placeEmpties(pairs, counts);
+export function resolveEmptyTakes(
+  pairs: ValuePairs,
+  refutation: BestRefutation,
+): EmptyPoints | NotLinearizable {
+  const counts = countCertainlyPresent(pairs);
+  const certain = linearizeEmptyTakes(pairs, counts);
   if (typeof certain === 'number') {
-    const { byRank, rows } = conflictOfEmpty(pairs, certain);
+    const { byRank, rows } = buildEmptyTakeConflict(pairs, certain);
     refutation.offer(byRank, rows);
   }
   if (refutation.found !== undefined) return refutation.found;
@@ -102,7 +110,7 @@ export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints
   );
   if (pairs.crashedTakes.length === 0 || pairs.empties.length === 0) return certain;
   closePoints(pairs, counts);
-  const placed = placeEmpties(pairs, counts);
+  const placed = linearizeEmptyTakes(pairs, counts);
   return typeof placed === 'object'
     ? placed
     : { type: 'not-linearizable', byRank: undefined, conflict: undefined };
@@ -112,7 +120,7 @@ export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints
  * Sets `counts` to nonzero at the points where the container cannot be empty, because it holds more
  * untaken values than crashed takes can have removed.
  */
-function closePoints(pairs: Pairs, counts: Int32Array): void {
+function closePoints(pairs: ValuePairs, counts: Int32Array): void {
   const { crashedTakes, putReturn, takeRow, table, valueOf } = pairs;
   let inside = 0;
   let next = 0;
@@ -134,10 +142,14 @@ function closePoints(pairs: Pairs, counts: Int32Array): void {
  * @param rowAt - the points at which takes found the container empty, see `EmptyPoints`
  * @returns false, without assigning any, if too few crashed takes were invoked in time
  */
-export function assignCrashedTakes(pairs: Pairs, need: Int32Array, rowAt: Int32Array): boolean {
+export function assignCrashedTakes(
+  pairs: ValuePairs,
+  need: Int32Array,
+  rowAt: Int32Array,
+): boolean {
   const { crashedTakes, putReturn, takeRow, table } = pairs;
   if (crashedTakes.length === 0) return true;
-  const next = nextUsed(rowAt);
+  const next = nextEmptyPoints(rowAt);
   const late: number[] = [];
   for (let value = 0; value < pairs.size; value++) {
     if (takeRow[value] !== NONE) continue;
@@ -151,12 +163,12 @@ export function assignCrashedTakes(pairs: Pairs, need: Int32Array, rowAt: Int32A
     return row !== undefined && (table.invoke[row] as number) < (need[value] as number);
   });
   if (!isInTime) return false;
-  for (const [i, value] of late.entries()) takeWith(pairs, value, crashedTakes[i] as number);
+  for (const [i, value] of late.entries()) assignTake(pairs, value, crashedTakes[i] as number);
   return true;
 }
 
 /** Reverts the assignments of `assignCrashedTakes`. */
-export function withdrawCrashedTakes(pairs: Pairs): void {
+export function unassignCrashedTakes(pairs: ValuePairs): void {
   const { crashedTakes, takeInvoke, takeRow, valueOf } = pairs;
   for (const row of crashedTakes) {
     const value = valueOf[row] as number;
@@ -167,7 +179,7 @@ export function withdrawCrashedTakes(pairs: Pairs): void {
   }
 }
 
-function takeWith(pairs: Pairs, value: number, row: number): void {
+function assignTake(pairs: ValuePairs, value: number, row: number): void {
   const { putInvoke, takeInvoke, takeRow, valueOf, table } = pairs;
   takeRow[value] = row;
   takeInvoke[value] = Math.max(table.invoke[row] as number, putInvoke[value] as number);
@@ -175,7 +187,7 @@ function takeWith(pairs: Pairs, value: number, row: number): void {
 }
 
 /** Returns, for each point, the first point from there on with an empty take, or NEVER. */
-function nextUsed(rowAt: Int32Array): Int32Array {
+function nextEmptyPoints(rowAt: Int32Array): Int32Array {
   const next = new Int32Array(rowAt.length);
   let point = NEVER;
   for (let i = rowAt.length - 1; i >= 0; i--) {

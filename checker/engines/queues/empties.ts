@@ -1,6 +1,6 @@
 import { NEVER } from '../../history/table.ts';
 import { NONE } from '../numbering.ts';
-import type { Pairs } from './pairs.ts';
+import type { ValuePairs } from './pairs.ts';
 
 /*
  * Decides when a take (dequeue or pop) can have found the container empty.
@@ -38,7 +38,7 @@ import type { Pairs } from './pairs.ts';
  * Counts the values that are certainly in the container at each point. A value that no completed
  * take returned is not counted if a crashed take may have removed it.
  */
-export function countInside(pairs: Pairs): Int32Array {
+export function countCertainlyPresent(pairs: ValuePairs): Int32Array {
   const { putReturn, takeInvoke, takeRow, crashedTakes } = pairs;
   const points = pairs.table.events.length;
   const counts = new Int32Array(points);
@@ -72,7 +72,7 @@ export interface EmptyPoints {
  * @param counts - the number of values that are certainly inside at each point
  * @returns the points or, if some takes have none, the row of the first of those takes to return
  */
-export function placeEmpties(pairs: Pairs, counts: Int32Array): EmptyPoints | number {
+export function linearizeEmptyTakes(pairs: ValuePairs, counts: Int32Array): EmptyPoints | number {
   const { empties, table } = pairs;
   const points = counts.length;
   const rowAt = new Int32Array(points).fill(NONE);
@@ -114,8 +114,8 @@ function nextPoint(numbers: Int32Array, wanted: number): Int32Array {
  * If one of those values was never taken, the conflict also includes all completed takes invoked by
  * then. Each returned another value, but with an unknown outcome it could have taken this one.
  */
-export function conflictOfEmpty(
-  pairs: Pairs,
+export function buildEmptyTakeConflict(
+  pairs: ValuePairs,
   row: number,
 ): { readonly byRank: number; readonly rows: readonly number[] } {
   const { putReturn, takeInvoke, takeRow, putRow, takeReturn, table } = pairs;
@@ -123,12 +123,12 @@ export function conflictOfEmpty(
   const rows = new Set([row]);
   let byRank = end;
   let needsAllTakes = false;
-  const lasting = longestInside(pairs, end);
+  const lasting = findLongestPresent(pairs, end);
   let point = table.invoke[row] as number;
   while (point < end) {
     let value = lasting.taken[point] as number;
     if (value === NONE || (takeInvoke[value] as number) <= point) {
-      value = lasting.kept;
+      value = lasting.untaken;
       needsAllTakes = true;
     }
     rows.add(putRow[value] as number);
@@ -138,7 +138,7 @@ export function conflictOfEmpty(
     point = takeInvoke[value] as number;
   }
   if (needsAllTakes) {
-    for (const taker of takersBefore(pairs, end)) {
+    for (const taker of completedTakesBefore(pairs, end)) {
       rows.add(taker);
       byRank = Math.max(byRank, table.return[taker] as number);
     }
@@ -147,7 +147,7 @@ export function conflictOfEmpty(
 }
 
 /** Returns the completed takes that were invoked before `rank`. */
-export function takersBefore(pairs: Pairs, rank: number): readonly number[] {
+export function completedTakesBefore(pairs: ValuePairs, rank: number): readonly number[] {
   const { takeRow, empties, table } = pairs;
   const begins = (row: number): boolean =>
     row !== NONE && (table.invoke[row] as number) < rank && table.isCompleted(row);
@@ -159,18 +159,18 @@ export function takersBefore(pairs: Pairs, rank: number): readonly number[] {
  * value taken last among the taken values whose put has returned. `untaken` is the value whose put
  * returned first among those never taken.
  */
-function longestInside(
-  pairs: Pairs,
+function findLongestPresent(
+  pairs: ValuePairs,
   end: number,
-): { readonly taken: Int32Array; readonly kept: number } {
+): { readonly taken: Int32Array; readonly untaken: number } {
   const { putReturn, takeInvoke, takeRow } = pairs;
   const taken = new Int32Array(end).fill(NONE);
-  let kept = NONE;
+  let untaken = NONE;
   for (let value = 0; value < pairs.size; value++) {
     const begin = putReturn[value] as number;
     if (begin >= end) continue;
     if (takeRow[value] !== NONE) taken[begin] = value;
-    else if (kept === NONE || begin < (putReturn[kept] as number)) kept = value;
+    else if (untaken === NONE || begin < (putReturn[untaken] as number)) untaken = value;
   }
   let best = NONE;
   for (let point = 0; point < end; point++) {
@@ -181,5 +181,5 @@ function longestInside(
     if (isLonger) best = value;
     taken[point] = best;
   }
-  return { taken, kept };
+  return { taken, untaken };
 }

@@ -1,5 +1,5 @@
 /** Marks a removed number. It exceeds every sum that occurs, yet is too small to overflow. */
-const GREAT = 0x3fff_ffff;
+const REMOVED = 0x3fff_ffff;
 
 /** A segment tree that supports range addition and range minimum queries in O(log n). */
 export class MinimumTree {
@@ -15,7 +15,7 @@ export class MinimumTree {
     let leaves = 1;
     while (leaves < numbers.length) leaves *= 2;
     this.#leaves = leaves;
-    this.#least = new Int32Array(2 * leaves).fill(GREAT);
+    this.#least = new Int32Array(2 * leaves).fill(REMOVED);
     this.#added = new Int32Array(2 * leaves);
     this.#least.set(numbers, leaves);
     for (let node = leaves - 1; node > 0; node--) {
@@ -32,7 +32,7 @@ export class MinimumTree {
   }
 
   /** Returns the first index that holds the minimum. */
-  indexOfLeast(): number {
+  indexOfMinimum(): number {
     const least = this.#least;
     let node = 1;
     while (node < this.#leaves) {
@@ -53,19 +53,19 @@ export class MinimumTree {
       if ((low & 1) === 1) this.#apply(low++, amount);
       if ((high & 1) === 1) this.#apply(--high, amount);
     }
-    this.#renew(first);
-    this.#renew(last);
+    this.#updateAncestors(first);
+    this.#updateAncestors(last);
   }
 
   /** Excludes the number at `index` from all minimum queries. */
-  takeOut(index: number): void {
+  remove(index: number): void {
     const node = index + this.#leaves;
-    this.#least[node] = GREAT;
-    this.#renew(node);
+    this.#least[node] = REMOVED;
+    this.#updateAncestors(node);
   }
 
   /** Returns the minimum of the range [begin, end), which must not be empty. */
-  leastIn(begin: number, end: number): number {
+  rangeMinimum(begin: number, end: number): number {
     const least = this.#least;
     const added = this.#added;
     let low = begin + this.#leaves;
@@ -90,7 +90,7 @@ export class MinimumTree {
     this.#added[node] = (this.#added[node] as number) + amount;
   }
 
-  #renew(leaf: number): void {
+  #updateAncestors(leaf: number): void {
     const least = this.#least;
     for (let node = leaf >>> 1; node > 0; node >>>= 1) {
       least[node] =

@@ -1,6 +1,6 @@
 import { NULL } from '../../history/values.ts';
 import { NEVER, type Table } from '../../history/table.ts';
-import type { Refuted } from '../decision.ts';
+import type { NotLinearizable } from '../decision.ts';
 import { NONE, Numbering } from '../numbering.ts';
 
 /**
@@ -15,7 +15,7 @@ import { NONE, Numbering } from '../numbering.ts';
  * its value returns, and a take must take effect after the put of its value is invoked. So
  * putReturn ≤ takeReturn and putInvoke ≤ takeInvoke.
  */
-export interface Pairs {
+export interface ValuePairs {
   readonly table: Table;
   /** The number of values. */
   readonly size: number;
@@ -45,7 +45,11 @@ export const BYTES_PER_ROW = 110;
  * @returns a refutation if a value was taken twice or without being put; undefined if a value was
  *   put twice, which these engines do not support
  */
-export function pairValues(table: Table, put: string, take: string): Pairs | Refuted | undefined {
+export function pairValues(
+  table: Table,
+  put: string,
+  take: string,
+): ValuePairs | NotLinearizable | undefined {
   const { columns, size } = table;
   const { f, output } = columns;
   const putNumber = columns.functions.indexOf(put);
@@ -57,7 +61,7 @@ export function pairValues(table: Table, put: string, take: string): Pairs | Ref
   const crashedTakes = new Int32Array(size);
   let emptyCount = 0;
   let crashedCount = 0;
-  const refutation = new Refutation();
+  const refutation = new BestRefutation();
   for (let row = 0; row < size; row++) {
     if (f[row] !== takeNumber) continue;
     const returned = table.return[row] as number;
@@ -74,7 +78,7 @@ export function pairValues(table: Table, put: string, take: string): Pairs | Ref
       } else takeRow[number] = row;
     }
   }
-  return pack(table, putNumber, takeRow, refutation, {
+  return buildPairs(table, putNumber, takeRow, refutation, {
     empties: empties.slice(0, emptyCount),
     crashedTakes: crashedTakes.slice(0, crashedCount),
   });
@@ -93,13 +97,13 @@ function numberPuts(table: Table, putNumber: number): Numbering | undefined {
 }
 
 /** Drops the crashed puts of values that were never taken, and tightens all other intervals. */
-function pack(
+function buildPairs(
   table: Table,
   putNumber: number,
   takes: Int32Array,
-  refutation: Refutation,
-  others: Pick<Pairs, 'empties' | 'crashedTakes'>,
-): Pairs | Refuted {
+  refutation: BestRefutation,
+  others: Pick<ValuePairs, 'empties' | 'crashedTakes'>,
+): ValuePairs | NotLinearizable {
   const { invoke, return: returns, size: rows } = table;
   const { f } = table.columns;
   const column = (): Int32Array => new Int32Array(takes.length);
@@ -148,15 +152,15 @@ function pack(
 }
 
 /** A conflict with more operations than this is hard for a user to read. */
-const FEW = 12;
+const SHORT_CONFLICT_MAX = 12;
 
 /** Keeps the best refutation offered: short conflicts first, then the shortest refuted prefix. */
-export class Refutation {
-  #found: Refuted | undefined;
+export class BestRefutation {
+  #found: NotLinearizable | undefined;
   #byRank = Infinity;
   #isShort = false;
 
-  get found(): Refuted | undefined {
+  get found(): NotLinearizable | undefined {
     return this.#found;
   }
 
@@ -165,7 +169,7 @@ export class Refutation {
    * @param conflict - the rows of the operations that refute the history on their own
    */
   offer(byRank: number, conflict: readonly number[]): void {
-    const isShort = conflict.length <= FEW;
+    const isShort = conflict.length <= SHORT_CONFLICT_MAX;
     const isBetter = isShort === this.#isShort ? byRank < this.#byRank : isShort;
     if (!isBetter) return;
     this.#byRank = byRank;

@@ -1,7 +1,7 @@
 import { NEVER } from '../../history/table.ts';
 import { MinimumTree } from './minimum-tree.ts';
 import { NONE } from '../numbering.ts';
-import type { Pairs } from './pairs.ts';
+import type { ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { SpanTree } from './span-tree.ts';
 
@@ -39,7 +39,7 @@ import { SpanTree } from './span-tree.ts';
  * operations have a point. The running time is O(n log n).
  */
 
-export interface Peeled {
+export interface PeelingResult {
   /** The removed values, in order of removal. */
   readonly values: Int32Array;
   /** The linearization points of the put and the take of each removed value. */
@@ -50,14 +50,14 @@ export interface Peeled {
 }
 
 /** The number of values to remove between two yields. */
-const SLICE = 4_096;
+const VALUES_PER_SLICE = 4_096;
 
 /**
  * Removes values from a stack history one by one, as long as no other value blocks their put and
  * take. Only the `chosen` values are considered, and each must be certainly inside at some point.
  */
-export function* peel(pairs: Pairs, chosen: Int32Array): Generator<Slice, Peeled> {
-  const events = localEvents(pairs, chosen);
+export function* peel(pairs: ValuePairs, chosen: Int32Array): Generator<Slice, PeelingResult> {
+  const events = renumberEvents(pairs, chosen);
   const { rankOf, valueAt, endOf } = events;
   const cover = new MinimumTree(events.inside);
   const spans = new SpanTree(endOf);
@@ -70,10 +70,10 @@ export function* peel(pairs: Pairs, chosen: Int32Array): Generator<Slice, Peeled
   const takePoint = new Int32Array(pairs.size);
   const values = new Int32Array(chosen.length);
   let peeled = 0;
-  let pause = SLICE;
+  let pause = VALUES_PER_SLICE;
   while (cover.least === 0) {
-    const point = cover.indexOfLeast();
-    cover.takeOut(point);
+    const point = cover.indexOfMinimum();
+    cover.remove(point);
     for (;;) {
       const begin = spans.takeCovering(point);
       if (begin === NONE) break;
@@ -87,7 +87,7 @@ export function* peel(pairs: Pairs, chosen: Int32Array): Generator<Slice, Peeled
       cover.add(events.putReturn[value] as number, events.takeInvoke[value] as number, -1);
     }
     if (peeled >= pause) {
-      pause = peeled + SLICE;
+      pause = peeled + VALUES_PER_SLICE;
       yield 'running';
     }
   }
@@ -110,22 +110,22 @@ interface LocalEvents {
   readonly takeInvoke: Int32Array;
 }
 
-function localEvents(pairs: Pairs, chosen: Int32Array): LocalEvents {
+function renumberEvents(pairs: ValuePairs, chosen: Int32Array): LocalEvents {
   const { putInvoke, putReturn, takeInvoke, takeReturn, table } = pairs;
   const ranks = table.events.length;
   const owner = new Int32Array(ranks).fill(NONE);
   let count = 0;
-  const own = (rank: number, value: number): void => {
+  const assignEvent = (rank: number, value: number): void => {
     if (rank === NEVER) return;
     owner[rank] = value;
     count++;
   };
   for (let i = 0; i < chosen.length; i++) {
     const value = chosen[i] as number;
-    own(putInvoke[value] as number, value);
-    own(putReturn[value] as number, value);
-    own(takeInvoke[value] as number, value);
-    own(takeReturn[value] as number, value);
+    assignEvent(putInvoke[value] as number, value);
+    assignEvent(putReturn[value] as number, value);
+    assignEvent(takeInvoke[value] as number, value);
+    assignEvent(takeReturn[value] as number, value);
   }
   const rankOf = new Int32Array(count);
   const valueAt = new Int32Array(count);

@@ -5,11 +5,11 @@ export class PointSet {
 
   /** @param bound - an exclusive upper bound on the members */
   constructor(bound: number) {
-    let words = bound;
+    let wordCount = bound;
     do {
-      words = (words + 31) >>> 5;
-      this.#levels.push(new Int32Array(words));
-    } while (words > 1);
+      wordCount = (wordCount + 31) >>> 5;
+      this.#levels.push(new Int32Array(wordCount));
+    } while (wordCount > 1);
   }
 
   add(point: number): void {
@@ -21,7 +21,7 @@ export class PointSet {
   }
 
   /** Returns the greatest member below `bound`, or -1. `bound` must not exceed the set's bound. */
-  below(bound: number): number {
+  predecessor(bound: number): number {
     let at = bound;
     for (let level = 0; level < this.#levels.length; level++) {
       const word = this.#word(level, at >>> 5) & ((1 << (at & 31)) - 1);

@@ -2,13 +2,13 @@ import { assert } from '../../assert.ts';
 import type { Model } from '../../models/model.ts';
 import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
-import { assignCrashedTakes, firstShortage, settleEmpties } from './crashed-takes.ts';
+import { assignCrashedTakes, findFirstShortage, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import { takersBefore, type EmptyPoints } from './empties.ts';
+import { completedTakesBefore, type EmptyPoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { BYTES_PER_ROW, pairValues, Refutation, type Pairs } from './pairs.ts';
+import { BYTES_PER_ROW, pairValues, BestRefutation, type ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
-import { gaveUp } from '../wgl/slots.ts';
+import { unknownDecision } from '../wgl/slots.ts';
 
 /*
  * Decides FIFO queues of unique values, with any crashed operations. The running time is O(n),
@@ -50,7 +50,7 @@ import { gaveUp } from '../wgl/slots.ts';
  * <₁ b. A crashed take creates no new violation, because it never returns.
  */
 
-export const queue: Engine = {
+export const queueEngine: Engine = {
   name: 'queue',
   prepare(table: Table, model: Model) {
     if (model.structure !== 'queue') return undefined;
@@ -62,25 +62,25 @@ export const queue: Engine = {
   },
 };
 
-function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return gaveUp('memory');
-  const need = needsOf(pairs);
+function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
+  const need = computeNeeds(pairs);
   yield 'running';
-  const refutation = new Refutation();
+  const refutation = new BestRefutation();
   findOvertaken(pairs, need, refutation);
-  const shortage = firstShortage(pairs, need);
-  if (shortage !== NONE) offerShortage(pairs, need, shortage, refutation);
-  const placed = settleEmpties(pairs, refutation);
+  const shortage = findFirstShortage(pairs, need);
+  if (shortage !== NONE) reportShortage(pairs, need, shortage, refutation);
+  const placed = resolveEmptyTakes(pairs, refutation);
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
   assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
-  if (budget.now() >= budget.deadlineNs) return gaveUp('time');
-  return { type: 'linearizable', order: orderOf(pairs, placed) };
+  if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
+  return { type: 'linearizable', order: buildOrder(pairs, placed) };
 }
 
 /** Returns, for each value, the earliest return of a take of a value that was put after it. */
-function needsOf(pairs: Pairs): Int32Array {
+function computeNeeds(pairs: ValuePairs): Int32Array {
   const { putInvoke, putReturn, takeReturn, valueOf, table } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   let least = NEVER;
@@ -94,7 +94,7 @@ function needsOf(pairs: Pairs): Int32Array {
 }
 
 /** Reports a FIFO violation: a value that was taken only after a newer value had been taken. */
-function findOvertaken(pairs: Pairs, need: Int32Array, refutation: Refutation): void {
+function findOvertaken(pairs: ValuePairs, need: Int32Array, refutation: BestRefutation): void {
   const { putRow, takeRow, takeInvoke, takeReturn } = pairs;
   let first = NONE;
   for (let value = 0; value < pairs.size; value++) {
@@ -116,14 +116,14 @@ function findOvertaken(pairs: Pairs, need: Int32Array, refutation: Refutation): 
  * Reports that more values were overtaken and never returned than crashed takes can have removed.
  * The conflict includes all completed takes invoked earlier, because each returned another value.
  */
-function offerShortage(
-  pairs: Pairs,
+function reportShortage(
+  pairs: ValuePairs,
   need: Int32Array,
   shortage: number,
-  refutation: Refutation,
+  refutation: BestRefutation,
 ): void {
   const { putRow, takeRow, table } = pairs;
-  const rows = new Set(takersBefore(pairs, shortage));
+  const rows = new Set(completedTakesBefore(pairs, shortage));
   for (let value = 0; value < pairs.size; value++) {
     if (takeRow[value] !== NONE || (need[value] as number) > shortage) continue;
     rows.add(putRow[value] as number);
@@ -137,7 +137,7 @@ function offerShortage(
 }
 
 /** An order in which values can pass through the queue, and the points at which it is empty. */
-interface Sequence {
+interface ValueOrder {
   readonly values: Int32Array;
   /** The number of values taken by each of those points. */
   readonly takenBy: readonly number[];
@@ -162,7 +162,7 @@ interface Sequence {
  *   point is not open, a contradiction. At the end, u may instead have been assigned a crashed
  *   take; then a has the same need, and so has a take too.
  */
-function sequenceOf(pairs: Pairs, { rowAt }: EmptyPoints): Sequence {
+function orderValues(pairs: ValuePairs, { rowAt }: EmptyPoints): ValueOrder {
   const { putInvoke, putReturn, takeInvoke, takeReturn, valueOf, table, size } = pairs;
   const { events } = table;
   const end = events.length;
@@ -214,9 +214,9 @@ function sequenceOf(pairs: Pairs, { rowAt }: EmptyPoints): Sequence {
   return { values, takenBy, points };
 }
 
-function orderOf(pairs: Pairs, empty: EmptyPoints): Int32Array {
+function buildOrder(pairs: ValuePairs, empty: EmptyPoints): Int32Array {
   const { putInvoke, takeInvoke, putRow, takeRow, table } = pairs;
-  const { values, takenBy, points } = sequenceOf(pairs, empty);
+  const { values, takenBy, points } = orderValues(pairs, empty);
   const order = new Int32Array(table.size);
   let length = 0;
   let putting = 0;

@@ -17,7 +17,7 @@ export class SpanTree {
     this.#leaves = leaves;
     this.#latest = new Int32Array(2 * leaves);
     this.#latest.set(ends, leaves);
-    for (let node = leaves - 1; node > 0; node--) this.#renew(node);
+    for (let node = leaves - 1; node > 0; node--) this.#updateNode(node);
   }
 
   /** Removes an interval that covers the point. Returns its start, or -1 if there is none. */
@@ -32,13 +32,13 @@ export class SpanTree {
         if ((latest[found] as number) <= point) found++;
       }
       latest[found] = 0;
-      for (let above = found >>> 1; above > 0; above >>>= 1) this.#renew(above);
+      for (let above = found >>> 1; above > 0; above >>>= 1) this.#updateNode(above);
       return found - this.#leaves;
     }
     return NONE;
   }
 
-  #renew(node: number): void {
+  #updateNode(node: number): void {
     const latest = this.#latest;
     const left = latest[2 * node] as number;
     const right = latest[2 * node + 1] as number;

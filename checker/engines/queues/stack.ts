@@ -4,19 +4,19 @@ import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import {
   assignCrashedTakes,
-  firstShortage,
-  settleEmpties,
-  withdrawCrashedTakes,
+  findFirstShortage,
+  resolveEmptyTakes,
+  unassignCrashedTakes,
 } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import { takersBefore, type EmptyPoints } from './empties.ts';
+import { completedTakesBefore, type EmptyPoints } from './empties.ts';
 import { MinimumTree } from './minimum-tree.ts';
 import { NONE } from '../numbering.ts';
-import { pairValues, Refutation, type Pairs } from './pairs.ts';
-import { peel, type Peeled } from './peeling.ts';
+import { pairValues, BestRefutation, type ValuePairs } from './pairs.ts';
+import { peel, type PeelingResult } from './peeling.ts';
 import { PointSet } from './point-set.ts';
 import { within, type Slice } from '../run.ts';
-import { gaveUp, yieldDecision } from '../wgl/slots.ts';
+import { unknownDecision, yieldDecision } from '../wgl/slots.ts';
 
 /*
  * Decides stacks of unique values in O(n log n) if no pop crashed. For crashed pops, see
@@ -43,33 +43,33 @@ import { gaveUp, yieldDecision } from '../wgl/slots.ts';
 const BYTES_PER_ROW = 320;
 
 /** In a history with at least this many rows, the engine yields after every pass. */
-const ROWS_LONG = 50_000;
+const LARGE_HISTORY_ROWS = 50_000;
 
-export const stack: Engine = {
+export const stackEngine: Engine = {
   name: 'stack',
   prepare(table: Table, model: Model) {
     if (model.structure !== 'stack') return undefined;
     const pairs = pairValues(table, 'push', 'pop');
     if (pairs === undefined) return undefined;
     if ('type' in pairs) return () => yieldDecision(pairs);
-    if (pairs.crashedTakes.length > 0) return (budget) => decideCrashed(pairs, budget);
+    if (pairs.crashedTakes.length > 0) return (budget) => decideWithCrashedPops(pairs, budget);
     return (budget) => decide(pairs, budget);
   },
 };
 
-function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return gaveUp('memory');
-  const empty = settleEmpties(pairs, new Refutation());
+function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
+  const empty = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in empty) return empty;
   yield 'running';
   const peeled = (yield* within(budget, peel(pairs, criticalValues(pairs))))?.result;
-  if (peeled === undefined) return gaveUp('time');
-  if (peeled.stuck.length > 0) return yield* refute(pairs, peeled.stuck, budget);
-  return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
+  if (peeled === undefined) return unknownDecision('time');
+  if (peeled.stuck.length > 0) return yield* shrinkConflict(pairs, peeled.stuck, budget);
+  return { type: 'linearizable', order: buildOrder(pairs, empty, peeled) };
 }
 
 /** The maximum number of assignments of values to crashed pops that are tried. */
-const ROUNDS = 16;
+const ASSIGNMENT_ROUNDS_MAX = 16;
 
 /**
  * Tries to decide a history with crashed pops, from both sides:
@@ -85,41 +85,45 @@ const ROUNDS = 16;
  *
  * @returns `unknown` with the reason `engine` if neither succeeds
  */
-function* decideCrashed(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
+function* decideWithCrashedPops(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
   const { takeRow } = pairs;
   const taken = criticalValues(pairs).filter((value) => takeRow[value] !== NONE);
-  const stuck = (yield* within(budget, stuckOf(pairs, taken)))?.result;
-  if (stuck === undefined) return gaveUp('time');
-  if (stuck.length > 0) return yield* refute(pairs, stuck, budget);
-  return (yield* within(budget, assignPops(pairs)))?.result ?? gaveUp('time');
+  const stuck = (yield* within(budget, findUnremovable(pairs, taken)))?.result;
+  if (stuck === undefined) return unknownDecision('time');
+  if (stuck.length > 0) return yield* shrinkConflict(pairs, stuck, budget);
+  return (yield* within(budget, assignPops(pairs)))?.result ?? unknownDecision('time');
 }
 
 /** Decides a history whose completed pops have a legal order on their own. */
-function* assignPops(pairs: Pairs): Generator<Slice, Decision> {
-  const need = needsOf(pairs);
-  if (firstShortage(pairs, need) !== NONE) {
+function* assignPops(pairs: ValuePairs): Generator<Slice, Decision> {
+  const need = computeNeeds(pairs);
+  if (findFirstShortage(pairs, need) !== NONE) {
     return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
   }
-  const empty = settleEmpties(pairs, new Refutation());
+  const empty = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in empty) return empty;
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < ASSIGNMENT_ROUNDS_MAX; round++) {
     const deadlines = need.slice();
     if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) break;
     const peeled = yield* peel(pairs, criticalValues(pairs));
     if (peeled.stuck.length === 0) {
-      return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
+      return { type: 'linearizable', order: buildOrder(pairs, empty, peeled) };
     }
     if (!(yield* findNeeds(pairs, peeled.stuck, need))) break;
-    withdrawCrashedTakes(pairs);
+    unassignCrashedTakes(pairs);
   }
-  return gaveUp('engine');
+  return unknownDecision('engine');
 }
 
 /**
  * Unblocks peeling: finds a value that only unpopped values block, and requires crashed pops to
  * remove those values in time. Returns false if there is no such value.
  */
-function* findNeeds(pairs: Pairs, stuck: Int32Array, need: Int32Array): Generator<Slice, boolean> {
+function* findNeeds(
+  pairs: ValuePairs,
+  stuck: Int32Array,
+  need: Int32Array,
+): Generator<Slice, boolean> {
   const { takeRow, takeReturn, putReturn } = pairs;
   const others = stuck.filter((value) => takeRow[value] !== NONE);
   const { values, takePoint } = yield* peel(pairs, others);
@@ -140,7 +144,7 @@ function at(numbers: Int32Array, index: number): number {
 }
 
 /** Returns, for each unpopped value, the earliest return of a pop of a value certainly below it. */
-function needsOf(pairs: Pairs): Int32Array {
+function computeNeeds(pairs: ValuePairs): Int32Array {
   const { putInvoke, putReturn, takeInvoke, takeReturn, takeRow, table, valueOf } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   const points = table.events.length;
@@ -154,7 +158,7 @@ function needsOf(pairs: Pairs): Int32Array {
       const begin = at(takeInvoke, value);
       returns.add(begin, begin + 1, at(takeReturn, value) - points);
     } else if (!isTaken && rank === putInvoke[value]) {
-      const least = returns.leastIn(at(putReturn, value), points);
+      const least = returns.rangeMinimum(at(putReturn, value), points);
       if (least < points) need[value] = least;
     }
   }
@@ -162,7 +166,7 @@ function needsOf(pairs: Pairs): Int32Array {
 }
 
 /** Returns the values that are certainly on the stack at some point. */
-function criticalValues({ putReturn, takeInvoke, size }: Pairs): Int32Array {
+function criticalValues({ putReturn, takeInvoke, size }: ValuePairs): Int32Array {
   const values = new Int32Array(size);
   let count = 0;
   for (let value = 0; value < size; value++) {
@@ -172,7 +176,7 @@ function criticalValues({ putReturn, takeInvoke, size }: Pairs): Int32Array {
 }
 
 /** A linked list of operations, sorted by linearization point. */
-class Line {
+class LinearizationList {
   readonly #next: Int32Array;
   readonly #pointOf: Int32Array;
   readonly #lastAt: Int32Array;
@@ -191,7 +195,7 @@ class Line {
 
   /** Returns the last row that is linearized before `bound`, or the list head if there is none. */
   lastBelow(bound: number): number {
-    const point = this.#points.below(bound);
+    const point = this.#points.predecessor(bound);
     return point < 0 ? this.#head : (this.#lastAt[point] as number);
   }
 
@@ -220,9 +224,13 @@ class Line {
   }
 }
 
-function orderOf(pairs: Pairs, { rowAt, nextRow }: EmptyPoints, peeled: Peeled): Int32Array {
+function buildOrder(
+  pairs: ValuePairs,
+  { rowAt, nextRow }: EmptyPoints,
+  peeled: PeelingResult,
+): Int32Array {
   const { putRow, takeRow, putReturn, takeInvoke, table } = pairs;
-  const line = new Line(table.size, table.events.length);
+  const line = new LinearizationList(table.size, table.events.length);
   let last = line.lastBelow(0);
   for (let point = 0; point < rowAt.length; point++) {
     for (let row = rowAt[point] as number; row !== NONE; row = nextRow[row] as number) {
@@ -253,7 +261,11 @@ function orderOf(pairs: Pairs, { rowAt, nextRow }: EmptyPoints, peeled: Peeled):
  * shortest prefix of the remaining values, sorted by take, that has no legal order together with
  * the values found so far. The last value of that prefix is necessary.
  */
-function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Slice, Decision> {
+function* shrinkConflict(
+  pairs: ValuePairs,
+  stuck: Int32Array,
+  budget: Budget,
+): Generator<Slice, Decision> {
   const { takeReturn, takeRow, putRow, table } = pairs;
   let rest = stuck.toSorted((a, b) => (takeReturn[a] as number) - (takeReturn[b] as number));
   let needed: Int32Array = new Int32Array(0);
@@ -265,20 +277,20 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
     // are legal.
     while (low + 1 < high) {
       const middle = (low + high) >>> 1;
-      const tried = yield* stuckOf(pairs, join(needed, rest.subarray(0, middle)));
+      const tried = yield* findUnremovable(pairs, concatenate(needed, rest.subarray(0, middle)));
       if (tried.length > 0) high = middle;
       else low = middle;
       // In a long history every attempt is slow, even with few values.
-      if (table.size < ROWS_LONG) continue;
+      if (table.size < LARGE_HISTORY_ROWS) continue;
       if (budget.now() >= budget.deadlineNs) break;
       yield 'running';
     }
     assert(high > 0, 'the conflict needs at least one of the remaining values');
-    needed = join(needed, rest.subarray(high - 1, high));
+    needed = concatenate(needed, rest.subarray(high - 1, high));
     rest = rest.subarray(0, high - 1);
-    isStuck = (yield* stuckOf(pairs, needed)).length > 0;
+    isStuck = (yield* findUnremovable(pairs, needed)).length > 0;
   }
-  const values = isStuck ? needed : join(needed, rest);
+  const values = isStuck ? needed : concatenate(needed, rest);
   const rows: number[] = [];
   let latest = 0;
   for (const value of values) {
@@ -289,7 +301,7 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
   }
   // A value that was never taken also conflicts with all takes that could have taken it.
   if (values.some((value) => takeRow[value] === NONE)) {
-    for (const row of takersBefore(pairs, latest)) rows.push(row);
+    for (const row of completedTakesBefore(pairs, latest)) rows.push(row);
   }
   let byRank = 0;
   for (const row of rows) byRank = Math.max(byRank, table.return[row] as number);
@@ -297,11 +309,11 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
   return { type: 'not-linearizable', byRank, conflict };
 }
 
-function* stuckOf(pairs: Pairs, values: Int32Array): Generator<Slice, Int32Array> {
+function* findUnremovable(pairs: ValuePairs, values: Int32Array): Generator<Slice, Int32Array> {
   return (yield* peel(pairs, values)).stuck;
 }
 
-function join(a: Int32Array, b: Int32Array): Int32Array {
+function concatenate(a: Int32Array, b: Int32Array): Int32Array {
   const both = new Int32Array(a.length + b.length);
   both.set(a);
   both.set(b, a.length);

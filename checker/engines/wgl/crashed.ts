@@ -1,6 +1,6 @@
-import { packing, type Packing } from './memo.ts';
+import { packCounters, type CounterLayout } from './memo.ts';
 import { NONE } from '../numbering.ts';
-import type { Problem } from './problem.ts';
+import type { SearchProblem } from './problem.ts';
 
 /**
  * Counts the crashed operations that a search has used. A *run* is a group of crashed operations
@@ -13,15 +13,15 @@ import type { Problem } from './problem.ts';
  * be used without limit once its first operation was invoked. Both rules over-approximate the
  * history, so if no order exists under relaxed counting, none exists at all.
  */
-export class Crashed {
-  readonly #problem: Problem;
+export class CrashedOperationCounter {
+  readonly #problem: SearchProblem;
   readonly #isExact: boolean;
   readonly #poolOf: Int32Array;
   /** The ascending invocation ranks of the crashed operations in each pool. */
   readonly #invoked: readonly Int32Array[];
   readonly #usedOf: Int32Array;
   readonly #runOf: Int32Array;
-  readonly #packing: Packing;
+  readonly #packing: CounterLayout;
   /** For each state: a linked list of the runs of CAS operations that produce it. */
   readonly #firstProducer: Int32Array;
   readonly #nextProducer: Int32Array;
@@ -33,7 +33,7 @@ export class Crashed {
    * @param pools - the pool number of each run, or NONE if its uses are not counted. By default,
    *   each run has its own pool.
    */
-  constructor(problem: Problem, pools?: Int32Array) {
+  constructor(problem: SearchProblem, pools?: Int32Array) {
     const { crashedRuns, completed, size, invoke, values } = problem;
     this.#problem = problem;
     this.#isExact = pools === undefined;
@@ -50,8 +50,8 @@ export class Crashed {
     }
     this.#invoked = invoked.map((all) => Int32Array.from(all).toSorted());
     this.#usedOf = new Int32Array(invoked.length);
-    this.#packing = packing(invoked.map((all) => all.length));
-    this.used = new Int32Array(this.#packing.words);
+    this.#packing = packCounters(invoked.map((all) => all.length));
+    this.used = new Int32Array(this.#packing.wordCount);
     this.#firstProducer = new Int32Array(this.runs === 0 ? 0 : (values?.states ?? 0)).fill(NONE);
     this.#nextProducer = new Int32Array(this.runs);
     for (const [run, { first }] of crashedRuns.entries()) {
@@ -84,7 +84,7 @@ export class Crashed {
   /** Returns the next unused crashed operation of a run, if invoked before `rank`, or NONE. */
   next(run: number, rank: number): number {
     const { crashedRuns, invoke } = this.#problem;
-    const { first } = crashedRuns[run] as Problem['crashedRuns'][number];
+    const { first } = crashedRuns[run] as SearchProblem['crashedRuns'][number];
     const pool = this.#poolOf[run] as number;
     if (pool === NONE) return (invoke[first] as number) < rank ? first : NONE;
     const used = this.#usedOf[pool] as number;
@@ -98,7 +98,7 @@ export class Crashed {
     this.#change(operation, 1);
   }
 
-  giveBack(operation: number): void {
+  release(operation: number): void {
     this.#change(operation, -1);
   }
 
@@ -108,7 +108,7 @@ export class Crashed {
     if (pool === NONE) return;
     this.#usedOf[pool] = (this.#usedOf[pool] as number) + change;
     const word = this.#packing.wordOf[pool] as number;
-    const one = this.#packing.oneOf[pool] as number;
+    const one = this.#packing.increments[pool] as number;
     this.used[word] = (this.used[word] as number) + change * one;
   }
 
@@ -132,7 +132,7 @@ export class Crashed {
       const operation = order[i] as number;
       if (operation < completed) continue;
       const run = this.#runOf[operation - completed] as number;
-      const { first, end } = crashedRuns[run] as Problem['crashedRuns'][number];
+      const { first, end } = crashedRuns[run] as SearchProblem['crashedRuns'][number];
       const next = first + (used[run] as number);
       used[run] = next - first + 1;
       if (next < end && (invoke[next] as number) < (least[i] as number)) order[i] = next;

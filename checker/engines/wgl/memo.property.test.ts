@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isAtMost, Memo, packing } from './memo.ts';
+import { isAtMost, ConfigurationCache, packCounters } from './memo.ts';
 
 test('isAtMost on packed counters agrees with comparing each counter separately', () => {
   let atMost = 0;
@@ -19,13 +19,13 @@ test('isAtMost on packed counters agrees with comparing each counter separately'
           }),
         ),
       ({ maxima, a, more }) => {
-        const { words, wordOf, oneOf, guards } = packing(maxima);
+        const { wordCount, wordOf, increments, guards } = packCounters(maxima);
         const b = a.map((each, i) => Math.min(maxima[i] ?? 0, Math.max(0, each + (more[i] ?? 0))));
         const pack = (numbers: readonly number[]): Int32Array => {
-          const packed = new Int32Array(words);
+          const packed = new Int32Array(wordCount);
           for (const [i, each] of numbers.entries()) {
             const word = wordOf[i] ?? 0;
-            packed[word] = (packed[word] ?? 0) + Math.imul(each, oneOf[i] ?? 0);
+            packed[word] = (packed[word] ?? 0) + Math.imul(each, increments[i] ?? 0);
           }
           return packed;
         };
@@ -53,26 +53,26 @@ test('the search cache reports a hit only if an equal or dominating configuratio
       fc.constantFrom(0, 3_000, Infinity),
       (steps, bytesMax) => {
         const key = new Int32Array(1);
-        const burden = new Int32Array(1);
+        const constraints = new Int32Array(1);
         const used = new Int32Array(1);
-        const { guards } = packing([3]);
-        const memo = new Memo({ key, burden, used, guards }, bytesMax);
+        const { guards } = packCounters([3]);
+        const memo = new ConfigurationCache({ key, constraints, used, guards }, bytesMax);
         const added: (readonly number[])[] = [];
-        for (const [position, itsKey, itsBurden, itsUsed] of steps) {
-          key[0] = itsKey;
-          burden[0] = itsBurden;
-          used[0] = itsUsed;
+        for (const [position, stepKey, stepConstraints, stepUsed] of steps) {
+          key[0] = stepKey;
+          constraints[0] = stepConstraints;
+          used[0] = stepUsed;
           const isNew = memo.add(position, 7);
           const isDominated = added.some(
             ([p, k, b = 0, u = 0]) =>
-              p === position && k === itsKey && (b & ~itsBurden) === 0 && u <= itsUsed,
+              p === position && k === stepKey && (b & ~stepConstraints) === 0 && u <= stepUsed,
           );
           if (!isNew) seen.known++;
           // An evicted configuration may count as new again, but a false hit is never allowed.
           expect([isDominated, isDominated && bytesMax === Infinity]).toContain(!isNew);
-          added.push([position, itsKey, itsBurden, itsUsed]);
+          added.push([position, stepKey, stepConstraints, stepUsed]);
         }
-        seen.forgotten += memo.forgotten;
+        seen.forgotten += memo.evicted;
         expect(memo.bytes).toBeLessThanOrEqual(Math.max(bytesMax, 2_000));
       },
     ),

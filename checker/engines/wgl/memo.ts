@@ -3,7 +3,7 @@ export interface Configuration {
   /** Two configurations are comparable only if their keys are equal. */
   readonly key: Int32Array;
   /** A bit set of constraints. Each set bit makes a legal continuation harder to find. */
-  readonly burden: Int32Array;
+  readonly constraints: Int32Array;
   /** The packed counts of used crashed operations. Higher counts leave fewer continuations. */
   readonly used: Int32Array;
   /** The guard bits of `used`, one above each packed count. */
@@ -26,26 +26,26 @@ export interface Configuration {
  * hit in the old generation is copied to the young one. When the young generation is full, the old
  * one is cleared and the two swap roles.
  */
-export class Memo {
-  readonly #now: Configuration;
+export class ConfigurationCache {
+  readonly #current: Configuration;
   readonly #bytesMax: number;
   readonly #key: number;
-  readonly #burden: number;
+  readonly #constraintWords: number;
   readonly #used: number;
   /** The size of an entry in words: `[next, hash, position, state, …key, …constraints, …used]`. */
   readonly #stride: number;
   #young: Generation;
   #old: Generation;
-  #forgotten = 0;
+  #evicted = 0;
   #compared = 0;
 
   /** @param bytesMax - the limit for both generations together. A few entries are always kept. */
   constructor(configuration: Configuration, bytesMax: number) {
-    this.#now = configuration;
+    this.#current = configuration;
     this.#key = configuration.key.length;
-    this.#burden = configuration.burden.length;
+    this.#constraintWords = configuration.constraints.length;
     this.#used = configuration.used.length;
-    this.#stride = HEADER + this.#key + this.#burden + this.#used;
+    this.#stride = HEADER_WORDS + this.#key + this.#constraintWords + this.#used;
     this.#bytesMax = Math.min(bytesMax, BYTES_MAX);
     this.#young = new Generation(this.#stride);
     this.#old = new Generation(this.#stride);
@@ -56,8 +56,8 @@ export class Memo {
   }
 
   /** The number of entries evicted to save memory. */
-  get forgotten(): number {
-    return this.#forgotten;
+  get evicted(): number {
+    return this.#evicted;
   }
 
   /** Adds the current configuration. Returns false if an entry already equals or dominates it. */
@@ -75,13 +75,13 @@ export class Memo {
     }
     const at = found < 0 ? -found : this.#allocate(hash);
     const { arena } = this.#young;
-    const { key, burden, used } = this.#now;
+    const { key, constraints, used } = this.#current;
     arena[at + 1] = hash;
     arena[at + 2] = position;
     arena[at + 3] = state;
-    let word = at + HEADER;
+    let word = at + HEADER_WORDS;
     for (let i = 0; i < this.#key; i++) arena[word++] = key[i] as number;
-    for (let i = 0; i < this.#burden; i++) arena[word++] = burden[i] as number;
+    for (let i = 0; i < this.#constraintWords; i++) arena[word++] = constraints[i] as number;
     for (let i = 0; i < this.#used; i++) arena[word++] = used[i] as number;
     return true;
   }
@@ -94,7 +94,7 @@ export class Memo {
   }
 
   clear(): void {
-    this.#forgotten += this.#young.entries + this.#old.entries;
+    this.#evicted += this.#young.entries + this.#old.entries;
     this.#young.clear();
     this.#old.clear();
   }
@@ -110,7 +110,7 @@ export class Memo {
     for (; at !== 0; at = arena[at] as number) {
       if (arena[at + 1] !== hash || arena[at + 2] !== position || arena[at + 3] !== state) continue;
       this.#compared++;
-      const order = this.#compare(arena, at + HEADER);
+      const order = this.#compare(arena, at + HEADER_WORDS);
       if (order > 0) return at;
       if (order < 0) dominated = -at;
     }
@@ -119,30 +119,30 @@ export class Memo {
 
   /** Returns 1 if the entry equals or dominates the configuration, -1 if vice versa, else 0. */
   #compare(arena: Int32Array, entry: number): number {
-    const { key, burden, used, guards } = this.#now;
+    const { key, constraints, used, guards } = this.#current;
     let at = entry;
     for (let i = 0; i < this.#key; i++) if (arena[at++] !== key[i]) return 0;
     let isBetter = true;
     let isWorse = true;
-    for (let i = 0; i < this.#burden; i++) {
-      const its = arena[at++] as number;
-      const own = burden[i] as number;
-      if ((its & ~own) !== 0) isBetter = false;
-      if ((own & ~its) !== 0) isWorse = false;
+    for (let i = 0; i < this.#constraintWords; i++) {
+      const stored = arena[at++] as number;
+      const current = constraints[i] as number;
+      if ((stored & ~current) !== 0) isBetter = false;
+      if ((current & ~stored) !== 0) isWorse = false;
     }
     if (!isBetter && !isWorse) return 0;
     for (let i = 0; i < this.#used; i++) {
-      const its = arena[at++] as number;
-      const own = used[i] as number;
+      const stored = arena[at++] as number;
+      const current = used[i] as number;
       const guard = guards[i] as number;
-      if (!isAtMost(its, own, guard)) isBetter = false;
-      if (!isAtMost(own, its, guard)) isWorse = false;
+      if (!isAtMost(stored, current, guard)) isBetter = false;
+      if (!isAtMost(current, stored, guard)) isWorse = false;
     }
     return isBetter ? 1 : isWorse ? -1 : 0;
   }
 
   #hash(position: number, state: number): number {
-    const { key } = this.#now;
+    const { key } = this.#current;
     let hash = Math.imul(state ^ 0x9e3779b9, 0x85ebca6b) ^ Math.imul(position + 1, 0xc2b2ae35);
     for (let i = 0; i < this.#key; i++) {
       hash = Math.imul(hash ^ (key[i] as number), 0x01000193);
@@ -157,10 +157,13 @@ export class Memo {
     if (this.#young.isFull) {
       // While an array grows, both the old and the new copy occupy memory.
       const { bytes, bytesGrown } = this.#young;
-      if (this.#old.bytes + bytes + bytesGrown <= this.#bytesMax && bytesGrown <= GROWN_MAX) {
+      if (
+        this.#old.bytes + bytes + bytesGrown <= this.#bytesMax &&
+        bytesGrown <= GENERATION_BYTES_MAX
+      ) {
         this.#young.grow();
       } else {
-        this.#forgotten += this.#old.entries;
+        this.#evicted += this.#old.entries;
         [this.#young, this.#old] = [this.#old, this.#young];
         this.#young.clear();
       }
@@ -169,18 +172,18 @@ export class Memo {
   }
 }
 
-const HEADER = 4;
+const HEADER_WORDS = 4;
 /** The maximum size of a generation in bytes. Offsets into a larger array would exceed 32 bits. */
-const GROWN_MAX = 0x7fff_ffff;
-const BYTES_MAX = 4 * GROWN_MAX;
-const ENTRIES_AT_FIRST = 16;
+const GENERATION_BYTES_MAX = 0x7fff_ffff;
+const BYTES_MAX = 4 * GENERATION_BYTES_MAX;
+const INITIAL_CAPACITY = 16;
 
 /** A chained hash table whose entries are stored in one array. */
 class Generation {
   readonly #stride: number;
   arena: Int32Array;
   entries = 0;
-  #capacity = ENTRIES_AT_FIRST;
+  #capacity = INITIAL_CAPACITY;
   #table: Int32Array;
 
   constructor(stride: number) {
@@ -245,18 +248,18 @@ export function isAtMost(a: number, b: number, guards: number): boolean {
 }
 
 /** The layout of several small counters in an array of 32-bit words. */
-export interface Packing {
-  readonly words: number;
+export interface CounterLayout {
+  readonly wordCount: number;
   readonly wordOf: Int32Array;
   /** The amount to add to a counter's word to increment the counter. */
-  readonly oneOf: Int32Array;
+  readonly increments: Int32Array;
   readonly guards: Int32Array;
 }
 
 /** @param maxima - the maximum value of each counter */
-export function packing(maxima: readonly number[]): Packing {
+export function packCounters(maxima: readonly number[]): CounterLayout {
   const wordOf = new Int32Array(maxima.length);
-  const oneOf = new Int32Array(maxima.length);
+  const increments = new Int32Array(maxima.length);
   const guards: number[] = [];
   let free = 0;
   for (const [i, maximum] of maxima.entries()) {
@@ -267,9 +270,9 @@ export function packing(maxima: readonly number[]): Packing {
     }
     const word = guards.length - 1;
     wordOf[i] = word;
-    oneOf[i] = 1 << (32 - free);
+    increments[i] = 1 << (32 - free);
     guards[word] = (guards[word] ?? 0) | (1 << (32 - free + bits - 1));
     free -= bits;
   }
-  return { words: guards.length, wordOf, oneOf, guards: Int32Array.from(guards) };
+  return { wordCount: guards.length, wordOf, increments, guards: Int32Array.from(guards) };
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Json, Operation } from '../../history/history.ts';
 import { casRegister } from '../../models/register.ts';
 import { Table } from '../../history/table.ts';
-import { compile } from './problem.ts';
+import { compileSearchProblem } from './problem.ts';
 
 /** Builds a sequential history of completed operations. */
 function sequence(of: readonly (readonly [f: string, input: Json, output: Json])[]): Operation[] {
@@ -29,7 +29,7 @@ test('the search treats operations as interchangeable only if their effects are 
   const reads = Array.from({ length: values }, (_, i) => ['read', null, i] as const);
   const last = values - 1;
   const cas = Array.from({ length: 16 }, (_, i) => ['cas', [last, last - 100 + i], null] as const);
-  const problem = compile(Table.of(sequence([...reads, ...cas, ...cas])), casRegister);
+  const problem = compileSearchProblem(Table.of(sequence([...reads, ...cas, ...cas])), casRegister);
   const classes = [...problem.classOf.subarray(values)];
   expect(new Set(classes).size).toBe(cas.length);
   expect(classes.slice(0, cas.length)).toEqual(classes.slice(cas.length));

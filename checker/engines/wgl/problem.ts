@@ -2,8 +2,8 @@ import type { Json, Operation } from '../../history/history.ts';
 import { REJECTED, type Model } from '../../models/model.ts';
 import { Cursor, type Table } from '../../history/table.ts';
 import { NONE, Numbering } from '../numbering.ts';
-import { finish, inSlices, type Slice } from '../run.ts';
-import { States, Transitions } from './states.ts';
+import { runToCompletion, runInSlices, type Slice } from '../run.ts';
+import { StateInterner, TransitionCache } from './states.ts';
 
 export { NEVER } from '../../history/table.ts';
 
@@ -12,7 +12,7 @@ export { NEVER } from '../../history/table.ts';
  * invocation, then crashed ones, by class and invocation. Crashed reads are omitted, and so are
  * crashed mutations that no legal order needs.
  */
-export interface Problem {
+export interface SearchProblem {
   readonly model: Model;
   readonly table: Table;
   /** The number of operations, excluding omitted ones. */
@@ -37,9 +37,9 @@ export interface Problem {
    * 1 for each completed operation that commutes with all overlapping operations, so that the
    * search can linearize it first. Undefined if the model does not define `commutes`.
    */
-  readonly isFree: Uint8Array | undefined;
+  readonly commutesWithConcurrent: Uint8Array | undefined;
   /** Data for pruning. Present only if no effect depends on the state (`Model.overwrite`). */
-  readonly values: Demands | undefined;
+  readonly values: StateEffects | undefined;
   /** Present only if states are discovered during the search rather than known in advance. */
   readonly space: StateSpace | undefined;
 }
@@ -51,11 +51,11 @@ export interface StateSpace {
   /** The total size in bytes of the states passed to the model so far. */
   readonly bytesVisited: number;
   /** Discards all states except `live`, and writes their new numbers back into that array. */
-  forgetAllBut(live: Int32Array): void;
+  retainOnly(live: Int32Array): void;
 }
 
 /** The states that each operation requires, forbids and produces. */
-export interface Demands {
+export interface StateEffects {
   /**
    * For each operation: the only state in which it is legal, a state in which it is illegal, and
    * the state that it produces. Each is NONE if there is no such state.
@@ -81,7 +81,7 @@ export interface Overwrites {
 export const NO_VALUE = 0x7fff_ffff;
 
 /** Collects the effect of each row. Returns undefined if an effect depends on the state. */
-export function overwritesOf(table: Table, model: Model): Overwrites | undefined {
+export function collectOverwrites(table: Table, model: Model): Overwrites | undefined {
   if (model.overwrite === undefined) return undefined;
   const { size, columns } = table;
   const { values } = columns;
@@ -102,13 +102,13 @@ export function overwritesOf(table: Table, model: Model): Overwrites | undefined
 }
 
 /** Compiles the history of one object for the search. */
-export function compile(table: Table, model: Model): Problem {
-  return finish(compileInSlices(table, model));
+export function compileSearchProblem(table: Table, model: Model): SearchProblem {
+  return runToCompletion(compileInSlices(table, model));
 }
 
 /** Like `compileSearchProblem`, but yields periodically for a large history. */
-export function* compileInSlices(table: Table, model: Model): Generator<Slice, Problem> {
-  const overwrites = overwritesOf(table, model);
+export function* compileInSlices(table: Table, model: Model): Generator<Slice, SearchProblem> {
+  const overwrites = collectOverwrites(table, model);
   return overwrites === undefined
     ? yield* compileGeneric(table, model)
     : yield* compileOverwriting(table, model, overwrites);
@@ -130,55 +130,55 @@ export function* compileInSlices(table: Table, model: Model): Generator<Slice, P
  *   been retained if any operation forbade any value.
  * - The next mutation produces the same state regardless of the previous state.
  */
-export function usefulCrashed(table: Table, overwrites: Overwrites): readonly number[] {
+export function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly number[] {
   const { requires, forbids, produces, isReadOnly } = overwrites;
   if (table.completed === table.size) return [];
   const required = new Set<number>();
   const forbidden = new Set<number>();
-  const makers = new Map<number, number[]>();
-  const leavers: number[] = [];
+  const producers = new Map<number, number[]>();
+  const crashedMutations: number[] = [];
   for (let row = 0; row < table.size; row++) {
     if (table.isCompleted(row)) {
       if (forbids[row] !== NO_VALUE) forbidden.add(forbids[row] as number);
       if (requires[row] !== NO_VALUE) required.add(requires[row] as number);
     } else if (isReadOnly[row] === 0) {
-      const made = produces[row] as number;
-      const same = makers.get(made);
-      if (same === undefined) makers.set(made, [row]);
+      const produced = produces[row] as number;
+      const same = producers.get(produced);
+      if (same === undefined) producers.set(produced, [row]);
       else same.push(row);
-      leavers.push(row);
+      crashedMutations.push(row);
     }
   }
-  const kept = new Set<number>();
+  const retained = new Set<number>();
   // A retained CAS requires its expected state, so follow CAS chains backwards.
   const open = [...required];
-  const keep = (row: number): void => {
-    if (kept.has(row)) return;
-    kept.add(row);
+  const retain = (row: number): void => {
+    if (retained.has(row)) return;
+    retained.add(row);
     const from = requires[row] as number;
     if (from === NO_VALUE || required.has(from)) return;
     required.add(from);
     open.push(from);
   };
-  for (const row of leavers) {
+  for (const row of crashedMutations) {
     const from = requires[row] as number;
-    if (from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from)) keep(row);
+    if (from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from)) retain(row);
   }
   for (let value = open.pop(); value !== undefined; value = open.pop()) {
-    for (const row of makers.get(value) ?? []) keep(row);
+    for (const row of producers.get(value) ?? []) retain(row);
   }
-  return [...kept].toSorted((a, b) => a - b);
+  return [...retained].toSorted((a, b) => a - b);
 }
 
 function* compileOverwriting(
   table: Table,
   model: Model,
   overwrites: Overwrites,
-): Generator<Slice, Problem> {
+): Generator<Slice, SearchProblem> {
   const { values } = table.columns;
   const completed = completedRows(table);
   // A crashed CAS from a value to itself changes nothing, so it can be omitted.
-  const crashed = usefulCrashed(table, overwrites).filter(
+  const crashed = findRelevantCrashed(table, overwrites).filter(
     (row) => overwrites.requires[row] !== overwrites.produces[row],
   );
   const size = completed.length + crashed.length;
@@ -197,7 +197,7 @@ function* compileOverwriting(
   const width = states + 1;
   const conditions = new Map<number, number>();
   const classNumbers = new Map<number, number>();
-  const numbered = yield* number(table, completed, crashed, (row) => {
+  const numbered = yield* numberOperations(table, completed, crashed, (row) => {
     // Combine two numbers at a time. With hundreds of thousands of states, three combined numbers
     // would exceed the precision of a double, and different operations would share a class.
     const required = stateOf(overwrites.requires[row] as number) + 1;
@@ -239,16 +239,16 @@ function* compileOverwriting(
       const next = produces[operation] as number;
       return next === NONE ? from : next;
     },
-    isFree: undefined,
+    commutesWithConcurrent: undefined,
     values: { requires, forbids, produces, states, crashedDemand },
     space: undefined,
   };
 }
 
-function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> {
+function* compileGeneric(table: Table, model: Model): Generator<Slice, SearchProblem> {
   const cursor = new Cursor(table.columns);
   const isReadOnly = new Uint8Array(table.size);
-  yield* inSlices(table.size, (from, to) => {
+  yield* runInSlices(table.size, (from, to) => {
     for (let row = from; row < to; row++)
       isReadOnly[row] = model.isReadOnly(cursor.at(row)) ? 1 : 0;
   });
@@ -258,22 +258,22 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> 
     if (!table.isCompleted(row) && isReadOnly[row] === 0) crashed.push(row);
   }
   const classNumbers = new Map<string, number>();
-  const numbered = yield* number(table, completed, crashed, (row) =>
+  const numbered = yield* numberOperations(table, completed, crashed, (row) =>
     classNumber(classNumbers, model.effectKey(cursor.at(row))),
   );
   const { rows, classOf } = numbered;
   const operations: Operation[] = [];
-  yield* inSlices(model.folding === undefined ? 0 : table.size, (from, to) => {
+  yield* runInSlices(model.folding === undefined ? 0 : table.size, (from, to) => {
     for (let row = from; row < to; row++) operations.push(table.operation(row));
   });
   const fold = model.folding?.(operations) ?? ((state: Json): Json => state);
   operations.length = 0;
-  const isFree = yield* freeOperations(numbered, model, (operation) =>
+  const commutesWithConcurrent = yield* findCommutingOperations(numbered, model, (operation) =>
     table.operation(rows[operation] as number),
   );
   let bytesVisited = 0;
-  let states = new States();
-  const known = new Transitions();
+  let states = new StateInterner();
+  const known = new TransitionCache();
   return {
     model,
     table,
@@ -282,16 +282,16 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> 
     classes: classNumbers.size,
     initial: states.number(fold(model.initial)),
     transition: (from, operation) => {
-      const itsClass = classOf[operation] as number;
-      const seen = known.get(from, itsClass);
+      const operationClass = classOf[operation] as number;
+      const seen = known.get(from, operationClass);
       if (seen !== undefined) return seen;
       bytesVisited += states.bytesOf(from);
       const step = model.step(states.value(from), cursor.at(rows[operation] as number));
       const next = step === REJECTED ? NONE : states.number(fold(step));
-      known.set(from, itsClass, next);
+      known.set(from, operationClass, next);
       return next;
     },
-    isFree,
+    commutesWithConcurrent,
     values: undefined,
     space: {
       get bytes() {
@@ -300,9 +300,9 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> 
       get bytesVisited() {
         return bytesVisited;
       },
-      forgetAllBut(live) {
+      retainOnly(live) {
         const old = states;
-        states = new States();
+        states = new StateInterner();
         known.clear();
         for (let i = 0; i < live.length; i++) {
           live[i] = states.number(old.value(live[i] as number));
@@ -319,21 +319,21 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> 
 const PAIRS_MAX = 4_000_000;
 const PAIRS_PER_SLICE = 50_000;
 
-function* freeOperations(
-  { size, completed, classOf, invoke, return: returns }: Numbered,
+function* findCommutingOperations(
+  { size, completed, classOf, invoke, return: returns }: NumberedOperations,
   model: Model,
   at: (operation: number) => Operation,
 ): Generator<Slice, Uint8Array | undefined> {
   if (model.commutes === undefined) return undefined;
-  const isFree = new Uint8Array(size).fill(1, 0, completed);
+  const commutesWithConcurrent = new Uint8Array(size).fill(1, 0, completed);
   const known = new Map<string, boolean>();
   const commute = (a: number, b: number): boolean => {
     const pair = `${classOf[a]} ${classOf[b]}`;
-    const told = known.get(pair);
-    if (told !== undefined) return told;
-    const answer = model.commutes?.(at(a), at(b)) === true;
-    known.set(pair, answer);
-    return answer;
+    const cached = known.get(pair);
+    if (cached !== undefined) return cached;
+    const commutes = model.commutes?.(at(a), at(b)) === true;
+    known.set(pair, commutes);
+    return commutes;
   };
   const order = Array.from({ length: size }, (_, i) => i).toSorted(
     (a, b) => (invoke[a] as number) - (invoke[b] as number),
@@ -348,15 +348,15 @@ function* freeOperations(
     if (pairs > PAIRS_MAX) return undefined;
     for (const other of open) {
       if (commute(other, operation)) continue;
-      isFree[operation] = 0;
-      isFree[other] = 0;
+      commutesWithConcurrent[operation] = 0;
+      commutesWithConcurrent[other] = 0;
     }
     open.push(operation);
     if (pairs < sliceEnd) continue;
     sliceEnd = pairs + PAIRS_PER_SLICE;
     yield 'running';
   }
-  return isFree;
+  return commutesWithConcurrent;
 }
 
 function completedRows(table: Table): Int32Array {
@@ -373,36 +373,36 @@ function classNumber<T>(numbers: Map<T, number>, text: T): number {
   return numbers.size - 1;
 }
 
-type Numbered = Pick<
-  Problem,
+type NumberedOperations = Pick<
+  SearchProblem,
   'size' | 'rows' | 'completed' | 'invoke' | 'return' | 'classOf' | 'crashedRuns'
 >;
 
 /** Numbers the operations: completed ones first, then crashed ones by class and invocation. */
-function* number(
+function* numberOperations(
   table: Table,
   completed: Int32Array,
   crashed: readonly number[],
   classOfRow: (row: number) => number,
-): Generator<Slice, Numbered> {
+): Generator<Slice, NumberedOperations> {
   const size = completed.length + crashed.length;
   const rows = new Int32Array(size);
   const classOf = new Int32Array(size);
   rows.set(completed);
   rows.set(crashed, completed.length);
-  yield* inSlices(size, (from, to) => {
+  yield* runInSlices(size, (from, to) => {
     for (let i = from; i < to; i++) classOf[i] = classOfRow(rows[i] as number);
   });
   const sorted = crashed
     .map((row, i) => ({ row, itsClass: classOf[completed.length + i] as number }))
     .toSorted((a, b) => a.itsClass - b.itsClass);
   const crashedRuns: { first: number; end: number }[] = [];
-  for (const [i, { row, itsClass }] of sorted.entries()) {
+  for (const [i, { row, itsClass: operationClass }] of sorted.entries()) {
     const at = completed.length + i;
     rows[at] = row;
-    classOf[at] = itsClass;
+    classOf[at] = operationClass;
     const last = crashedRuns.at(-1);
-    if (last !== undefined && classOf[last.first] === itsClass) last.end = at + 1;
+    if (last !== undefined && classOf[last.first] === operationClass) last.end = at + 1;
     else crashedRuns.push({ first: at, end: at + 1 });
   }
   const invoke = new Int32Array(size);
@@ -416,6 +416,6 @@ function* number(
 }
 
 /** Converts operation numbers to table rows. */
-export function rowsOf(problem: Problem, order: ArrayLike<number>): Int32Array {
+export function toRows(problem: SearchProblem, order: ArrayLike<number>): Int32Array {
   return Int32Array.from(order, (operation) => problem.rows[operation] as number);
 }

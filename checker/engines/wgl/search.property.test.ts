@@ -6,19 +6,19 @@ import { kv } from '../../models/kv.ts';
 import type { Model } from '../../models/model.ts';
 import type { Operation } from '../../history/history.ts';
 import { Table } from '../../history/table.ts';
-import { largerOptions, modelNamed, weakened } from '../../testing/agreement.ts';
+import { largerOptions, modelNamed, weakenOthers } from '../../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { mulberry32 } from '../../testing/generate.ts';
-import { runs } from '../../testing/runs.ts';
+import { scaleRuns } from '../../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../../testing/simulate.ts';
 import type { Decision } from '../decision.ts';
-import { LooseSearch } from './loosely.ts';
-import { compile, rowsOf } from './problem.ts';
-import { wgl } from './search.ts';
-import { Search } from './wgl.ts';
+import { RelaxedSearch } from './relaxed-search.ts';
+import { compileSearchProblem, toRows } from './problem.ts';
+import { wglEngine } from './search.ts';
+import { WglSearch } from './wgl.ts';
 
 /** Generates highly concurrent histories with few reads, which fill the search cache. */
-function crowded(model: string): fc.Arbitrary<SimulateOptions> {
+function concurrentHistories(model: string): fc.Arbitrary<SimulateOptions> {
   const isRegister = model !== 'queue' && model !== 'multi-register';
   return fc.record({
     model: fc.constant(model),
@@ -36,7 +36,7 @@ function crowded(model: string): fc.Arbitrary<SimulateOptions> {
 
 const STEPS_MAX = 20_000;
 
-function crashing(model: string, operations: number): fc.Arbitrary<SimulateOptions> {
+function crashHeavyHistories(model: string, operations: number): fc.Arbitrary<SimulateOptions> {
   return fc.record({
     model: fc.constant(model),
     seed: fc.integer({ min: 0, max: 1_000_000_000 }),
@@ -54,7 +54,7 @@ function crashing(model: string, operations: number): fc.Arbitrary<SimulateOptio
 /**
  * Makes some reads return the value of a crashed write, possibly more often than it was written.
  */
-function reread(operations: readonly Operation[], seed: number): readonly Operation[] {
+function readCrashedValues(operations: readonly Operation[], seed: number): readonly Operation[] {
   const random = mulberry32(seed);
   const pick = <T>(all: readonly T[]): T | undefined => all[Math.floor(random() * all.length)];
   const made = operations
@@ -78,20 +78,20 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
   test('the search gives the same verdict when it has to evict cached configurations', () => {
     const seen = { valid: 0, invalid: 0, forgotten: 0 };
     fc.assert(
-      fc.property(crowded(name), (options) => {
+      fc.property(concurrentHistories(name), (options) => {
         const table = Table.of(simulate(options));
-        const problem = compile(table, model);
-        const remembering = new Search(problem).advance(STEPS_MAX);
+        const problem = compileSearchProblem(table, model);
+        const remembering = new WglSearch(problem).advance(STEPS_MAX);
         if (remembering === undefined) return;
         const expected = remembering.type === 'linearizable';
-        const search = new Search(compile(table, model), { memoryBytesMax: 0 });
+        const search = new WglSearch(compileSearchProblem(table, model), { memoryBytesMax: 0 });
         const result = search.advance(STEPS_MAX);
         if (result === undefined) return;
         seen[expected ? 'valid' : 'invalid']++;
-        if (search.forgotten > 0) seen.forgotten++;
+        if (search.evicted > 0) seen.forgotten++;
         expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
         if (result.type !== 'linearizable') return;
-        const witness = rowsOf(problem, result.order).map((row) => table.id(row));
+        const witness = toRows(problem, result.order).map((row) => table.id(row));
         expect(verifyWitness(table, model, witness)).toBeUndefined();
       }),
       { numRuns: 1_000 },
@@ -107,30 +107,30 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
       fc.property(largerOptions(name), fc.nat(60), (options, steps) => {
         const operations = simulate(options);
         const table = Table.of(operations);
-        const problem = compile(table, model);
-        const search = new Search(problem);
+        const problem = compileSearchProblem(table, model);
+        const search = new WglSearch(problem);
         if (search.advance(steps)?.type === 'linearizable') return;
         const { deepest } = search;
         if (deepest === undefined) return;
         cut++;
         const rank = problem.return[deepest.blocked] as number;
-        const prefix = upTo(table, rank, (each) => model.isReadOnly(each));
-        const ids = rowsOf(problem, deepest.order).map((row) => table.id(row));
+        const prefix = takePrefix(table, rank, (each) => model.isReadOnly(each));
+        const ids = toRows(problem, deepest.order).map((row) => table.id(row));
         // The order may also contain pending reads, which are not part of the prefix.
         const known = new Set(prefix.map(({ id }) => id));
         const witness = ids.filter((id) => known.has(id));
         expect(verifyWitness(Table.of(prefix), model, witness)).toBeUndefined();
       }),
-      { numRuns: runs(1_000) },
+      { numRuns: scaleRuns(1_000) },
     );
-    expect(cut).toBeGreaterThan(runs(200));
+    expect(cut).toBeGreaterThan(scaleRuns(200));
   });
 });
 
-function decideAlone(table: Table, model: Model): Decision {
+function decideBySearch(table: Table, model: Model): Decision {
   const limit = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
   const work = defined(
-    wgl.prepare(table, model),
+    wglEngine.prepare(table, model),
     'the general search, which supports every history',
   )(limit);
   for (;;) {
@@ -140,7 +140,7 @@ function decideAlone(table: Table, model: Model): Decision {
 }
 
 /** Returns the operations completed before `rank` and the mutations pending at that point. */
-function upTo(
+function takePrefix(
   table: Table,
   rank: number,
   isReadOnly: (operation: Operation) => boolean,
@@ -164,28 +164,31 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
       const model = modelNamed(name);
       const seen = { valid: 0, invalid: 0, refined: 0, alone: 0 };
       fc.assert(
-        fc.property(fc.oneof(crashing(name, 14), crashing(name, 120)), (options) => {
-          const operations = reread(simulate(options), options.seed);
-          const table = Table.of(operations);
-          const problem = compile(table, model);
-          if (problem.values === undefined) return;
-          const exact = new Search(problem).advance(STEPS_MAX);
-          if (exact === undefined) return;
-          const expected =
-            operations.length <= 14
-              ? isLinearizableByBruteForce(operations, name)
-              : exact.type === 'linearizable';
-          const search = new LooseSearch(problem, 2 ** 24);
-          let result = search.advance(1_000);
-          while (result === undefined) result = search.advance(1_000);
-          seen[expected ? 'valid' : 'invalid']++;
-          if (search.rounds > 1) seen.refined++;
-          if (search.rounds > 3) seen.alone++;
-          expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
-          if (result.type !== 'linearizable') return;
-          const witness = rowsOf(problem, result.order).map((row) => table.id(row));
-          expect(verifyWitness(table, model, witness)).toBeUndefined();
-        }),
+        fc.property(
+          fc.oneof(crashHeavyHistories(name, 14), crashHeavyHistories(name, 120)),
+          (options) => {
+            const operations = readCrashedValues(simulate(options), options.seed);
+            const table = Table.of(operations);
+            const problem = compileSearchProblem(table, model);
+            if (problem.values === undefined) return;
+            const exact = new WglSearch(problem).advance(STEPS_MAX);
+            if (exact === undefined) return;
+            const expected =
+              operations.length <= 14
+                ? isLinearizableByBruteForce(operations, name)
+                : exact.type === 'linearizable';
+            const search = new RelaxedSearch(problem, 2 ** 24);
+            let result = search.advance(1_000);
+            while (result === undefined) result = search.advance(1_000);
+            seen[expected ? 'valid' : 'invalid']++;
+            if (search.rounds > 1) seen.refined++;
+            if (search.rounds > 3) seen.alone++;
+            expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
+            if (result.type !== 'linearizable') return;
+            const witness = toRows(problem, result.order).map((row) => table.id(row));
+            expect(verifyWitness(table, model, witness)).toBeUndefined();
+          },
+        ),
         { numRuns: 2_000 },
       );
       expect(seen.valid).toBeGreaterThan(200);
@@ -201,7 +204,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
 test('the search reports a read of a never-written value as a single-operation conflict', () => {
   let refuted = 0;
   fc.assert(
-    fc.property(crashing('cas-register', 14), (drawn) => {
+    fc.property(crashHeavyHistories('cas-register', 14), (drawn) => {
       const model = modelNamed('cas-register');
       const operations = [...simulate({ ...drawn, changes: 0 })];
       const at = operations.findIndex((each) => each.f === 'read' && each.outcome === 'ok');
@@ -209,12 +212,12 @@ test('the search reports a read of a never-written value as a single-operation c
       if (read === undefined) return;
       operations[at] = { ...read, output: 77 };
       const table = Table.of(operations);
-      expect(decideAlone(table, model)).toMatchObject({
+      expect(decideBySearch(table, model)).toMatchObject({
         type: 'not-linearizable',
         conflict: [at],
         byRank: table.return[at],
       });
-      const rest = weakened(table, model, (row) => row === at);
+      const rest = weakenOthers(table, model, (row) => row === at);
       expect(isLinearizableByBruteForce(rest, 'cas-register')).toBe(false);
       refuted++;
     }),
@@ -224,11 +227,11 @@ test('the search reports a read of a never-written value as a single-operation c
 });
 
 test('the search needs few steps to order many concurrent appends', () => {
-  const parts = Array.from({ length: 12 }, (_, i) => `${i} `);
+  const suffixes = Array.from({ length: 12 }, (_, i) => `${i} `);
   const common = { key: undefined, outcome: 'ok', applied: true, node: undefined } as const;
   const times = { invokeTime: 0, returnTime: 0, servedBy: undefined };
   const operations = [
-    ...parts.map((part, i): Operation => ({
+    ...suffixes.map((part, i): Operation => ({
       ...common,
       ...times,
       id: i,
@@ -246,12 +249,12 @@ test('the search needs few steps to order many concurrent appends', () => {
       process: 0,
       f: 'get',
       input: null,
-      output: parts.toReversed().join(''),
+      output: suffixes.toReversed().join(''),
       invoke: 40,
       return: 41,
     },
   ] satisfies Operation[];
-  const search = new Search(compile(Table.of(operations), kv));
+  const search = new WglSearch(compileSearchProblem(Table.of(operations), kv));
   expect(search.advance(Infinity)?.type).toBe('linearizable');
   // 12 appends have 479,001,600 orders, but only 4,096 subsets.
   expect(search.steps).toBeLessThan(50_000);

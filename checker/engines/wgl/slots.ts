@@ -1,6 +1,6 @@
 import type { Table } from '../../history/table.ts';
 import type { Budget, UnknownReason } from '../../verdict.ts';
-import type { Decision, Refuted } from '../decision.ts';
+import type { Decision, NotLinearizable } from '../decision.ts';
 import type { Slice } from '../run.ts';
 
 /** The slot of a crashed operation that is omitted because no other operation needs it. */
@@ -16,7 +16,7 @@ export interface Slots {
   readonly last: number;
 }
 
-export type Placed =
+export type SlotOrderResult =
   | { readonly type: 'order'; readonly order: Int32Array }
   /** `before` returned before `after` was invoked, but has a higher slot. */
   | { readonly type: 'violation'; readonly before: number; readonly after: number };
@@ -38,7 +38,7 @@ export type Placed =
  *
  * @param slots - the slots of flexible operations are updated in place
  */
-export function placeInSlots(table: Table, slots: Slots): Placed {
+export function placeInSlots(table: Table, slots: Slots): SlotOrderResult {
   const { events } = table;
   const { slot, isFlexible } = slots;
   let greatest = LEFT_OUT;
@@ -46,13 +46,13 @@ export function placeInSlots(table: Table, slots: Slots): Placed {
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     const row = event >>> 1;
-    const its = slot[row] as number;
-    if (its === LEFT_OUT) continue;
+    const rowSlot = slot[row] as number;
+    if (rowSlot === LEFT_OUT) continue;
     if ((event & 1) === 1) {
-      if (its <= greatest) continue;
-      greatest = its;
+      if (rowSlot <= greatest) continue;
+      greatest = rowSlot;
       before = row;
-    } else if (its < greatest) {
+    } else if (rowSlot < greatest) {
       if (isFlexible[row] === 0) return { type: 'violation', before, after: row };
       slot[row] = greatest;
     }
@@ -63,21 +63,22 @@ export function placeInSlots(table: Table, slots: Slots): Placed {
 /** Sorts rows by slot with a stable counting sort, which preserves their invocation order. */
 function sortBySlot({ slot, last }: Slots): Int32Array {
   const begin = new Int32Array(last + 2);
-  for (const its of slot) if (its !== LEFT_OUT) begin[its + 1] = (begin[its + 1] as number) + 1;
+  for (const rowSlot of slot)
+    if (rowSlot !== LEFT_OUT) begin[rowSlot + 1] = (begin[rowSlot + 1] as number) + 1;
   for (let i = 1; i < begin.length; i++) begin[i] = (begin[i] as number) + (begin[i - 1] as number);
   const order = new Int32Array(begin[last + 1] as number);
   for (let row = 0; row < slot.length; row++) {
-    const its = slot[row] as number;
-    if (its === LEFT_OUT) continue;
-    const at = begin[its] as number;
+    const rowSlot = slot[row] as number;
+    if (rowSlot === LEFT_OUT) continue;
+    const at = begin[rowSlot] as number;
     order[at] = row;
-    begin[its] = at + 1;
+    begin[rowSlot] = at + 1;
   }
   return order;
 }
 
 /** @param conflict - the rows of completed operations that refute the history on their own */
-export function refutedBy(table: Table, conflict: readonly number[]): Refuted {
+export function refutationFromConflict(table: Table, conflict: readonly number[]): NotLinearizable {
   // The refuted prefix ends with the conflict's last completion: later invocations cannot help.
   let byRank = 0;
   for (const row of conflict) byRank = Math.max(byRank, table.return[row] as number);
@@ -91,7 +92,7 @@ export function* yieldDecision(decision: Decision): Generator<Slice, Decision> {
 }
 
 /** Returns the decision of an engine that gave up without proving any prefix. */
-export function gaveUp(reason: UnknownReason): Decision {
+export function unknownDecision(reason: UnknownReason): Decision {
   return { type: 'unknown', reason, provenRank: 0 };
 }
 
@@ -99,6 +100,6 @@ export function gaveUp(reason: UnknownReason): Decision {
 const BYTES_PER_ROW = 96;
 
 /** Returns true if the memory budget suffices for a linear-time engine. */
-export function hasRoom(table: Table, budget: Budget): boolean {
+export function fitsMemoryBudget(table: Table, budget: Budget): boolean {
   return table.size * BYTES_PER_ROW <= budget.memoryBytesMax;
 }

@@ -6,7 +6,7 @@ import { isArray, sameJson } from '../../history/json.ts';
  * structurally equal. Strings are looked up directly, and other values by a content hash, which
  * avoids serializing each state. Unlike the values in a `Numbering`, states have no integer ids.
  */
-export class States {
+export class StateInterner {
   readonly #strings = new Map<string, number>();
   readonly #values: Json[] = [];
   readonly #sizes: number[] = [];
@@ -40,7 +40,7 @@ export class States {
       this.#strings.set(value, this.#values.length);
       return this.#add(value, 0);
     }
-    const hash = hashOf(value);
+    const hash = hashJson(value);
     let slot = hash & (this.#table.length - 1);
     for (;;) {
       const found = (this.#table[slot] as number) - 1;
@@ -81,7 +81,7 @@ export class States {
 }
 
 /** Structurally equal values have equal hashes. */
-function hashOf(value: Json): number {
+function hashJson(value: Json): number {
   if (value === null) return 0x2545f491;
   if (typeof value === 'boolean') return value ? 0x3c6ef372 : 0x1f83d9ab;
   if (typeof value === 'number') {
@@ -94,13 +94,13 @@ function hashOf(value: Json): number {
   }
   if (isArray(value)) {
     let hash = 0x6a09e667;
-    for (const element of value) hash = mix(hash, hashOf(element));
+    for (const element of value) hash = mix(hash, hashJson(element));
     return hash;
   }
   // Member order is irrelevant, so the hashes of the members are summed.
   let sum = 0;
   for (const key of Object.keys(value)) {
-    sum = (sum + mix(hashOf(key), hashOf(value[key] ?? null))) | 0;
+    sum = (sum + mix(hashJson(key), hashJson(value[key] ?? null))) | 0;
   }
   return mix(0x510e527f, sum);
 }
@@ -123,7 +123,7 @@ function bytesOf(value: Json): number {
 }
 
 /** A hash table that caches the next state for each state and operation class. */
-export class Transitions {
+export class TransitionCache {
   /** Each slot has three words, `[state + 1, class, next]`. The first is 0 in a free slot. */
   #table = new Int32Array(3 * 256);
   #mask = 255;
@@ -134,17 +134,17 @@ export class Transitions {
   }
 
   /** Returns the cached next state, or undefined on a cache miss. */
-  get(state: number, itsClass: number): number | undefined {
+  get(state: number, operationClass: number): number | undefined {
     const table = this.#table;
-    const at = this.#find(state, itsClass);
+    const at = this.#find(state, operationClass);
     return table[at] === 0 ? undefined : table[at + 2];
   }
 
-  set(state: number, itsClass: number, next: number): void {
-    const at = this.#find(state, itsClass);
+  set(state: number, operationClass: number, next: number): void {
+    const at = this.#find(state, operationClass);
     if (this.#table[at] === 0) this.#entries++;
     this.#table[at] = state + 1;
-    this.#table[at + 1] = itsClass;
+    this.#table[at + 1] = operationClass;
     this.#table[at + 2] = next;
     if (this.#entries * 6 > this.#table.length) this.#grow();
   }
@@ -154,13 +154,13 @@ export class Transitions {
     this.#entries = 0;
   }
 
-  #find(state: number, itsClass: number): number {
-    const hash = Math.imul(Math.imul(state + 1, 0x85ebca6b) ^ itsClass, 0xc2b2ae35);
+  #find(state: number, operationClass: number): number {
+    const hash = Math.imul(Math.imul(state + 1, 0x85ebca6b) ^ operationClass, 0xc2b2ae35);
     let slot = (hash ^ (hash >>> 15)) & this.#mask;
     for (;;) {
       const at = 3 * slot;
       const found = this.#table[at];
-      if (found === 0 || (found === state + 1 && this.#table[at + 1] === itsClass)) return at;
+      if (found === 0 || (found === state + 1 && this.#table[at + 1] === operationClass)) return at;
       slot = (slot + 1) & this.#mask;
     }
   }

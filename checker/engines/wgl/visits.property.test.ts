@@ -6,16 +6,20 @@ import { MODELS } from '../../models/index.ts';
 import { Table } from '../../history/table.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from '../../testing/generate.ts';
-import { runs } from '../../testing/runs.ts';
-import { compile, overwritesOf } from './problem.ts';
-import { findUnexplained, type Unexplained } from './visits.ts';
-import { Search } from './wgl.ts';
+import { scaleRuns } from '../../testing/runs.ts';
+import { compileSearchProblem, collectOverwrites } from './problem.ts';
+import { findWriteShortage, type WriteShortage } from './visits.ts';
+import { WglSearch } from './wgl.ts';
 
-interface Shape extends GenerateOptions {
+interface HistoryShape extends GenerateOptions {
   readonly damages: number;
 }
 
-const shapes = (model: Shape['model'], min: number, max: number): fc.Arbitrary<Shape> =>
+const shapes = (
+  model: HistoryShape['model'],
+  min: number,
+  max: number,
+): fc.Arbitrary<HistoryShape> =>
   fc.record({
     model: fc.constant(model),
     seed: fc.integer({ min: 0, max: 1_000_000_000 }),
@@ -29,7 +33,7 @@ const shapes = (model: Shape['model'], min: number, max: number): fc.Arbitrary<S
   });
 
 /** Generates the history of a correct register, then corrupts some read results. */
-function damaged({ damages, ...options }: Shape): readonly Operation[] {
+function generateCorruptedHistory({ damages, ...options }: HistoryShape): readonly Operation[] {
   const result = pair(generateHistory(options));
   if (!result.ok) throw new Error(result.error.message);
   const operations = [...result.history.operations];
@@ -44,17 +48,17 @@ function damaged({ damages, ...options }: Shape): readonly Operation[] {
   return operations;
 }
 
-function find(table: Table, model: Shape['model']): Unexplained | undefined {
+function find(table: Table, model: HistoryShape['model']): WriteShortage | undefined {
   const { initial, ...rest } = defined(MODELS.get(model), 'a model');
   const overwrites = defined(
-    overwritesOf(table, { initial, ...rest }),
+    collectOverwrites(table, { initial, ...rest }),
     'the effects of register operations',
   );
-  return findUnexplained(table, overwrites, table.columns.values.id(initial));
+  return findWriteShortage(table, overwrites, table.columns.values.id(initial));
 }
 
 /** Returns the prefix that ends with a completion. Operations that complete later are pending. */
-function upTo(table: Table, rank: number): readonly Operation[] {
+function takePrefix(table: Table, rank: number): readonly Operation[] {
   const end = table.operation((table.events[rank] as number) >>> 1).return;
   return table
     .operations()
@@ -73,16 +77,16 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
       const seen = { valid: 0, refuted: 0, missed: 0, byCrashed: 0, conflicts: 0 };
       fc.assert(
         fc.property(shapes(model, 4, 16), (shape) => {
-          const operations = damaged(shape);
+          const operations = generateCorruptedHistory(shape);
           const table = Table.of(operations);
           const found = find(table, model);
-          const judged = found === undefined ? operations : upTo(table, found.rank);
+          const judged = found === undefined ? operations : takePrefix(table, found.rank);
           const isLinearizable = isLinearizableByBruteForce(judged);
           expect(found !== undefined && isLinearizable).toBe(false);
           const conflict = found?.conflict;
-          expect(conflict !== undefined && isLinearizableByBruteForce(weak(table, conflict))).toBe(
-            false,
-          );
+          expect(
+            conflict !== undefined && isLinearizableByBruteForce(weakenOthers(table, conflict)),
+          ).toBe(false);
           if (conflict !== undefined && conflict.length > 2) seen.conflicts++;
           if (isLinearizable) seen.valid++;
           else if (found === undefined) seen.missed++;
@@ -91,12 +95,12 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
             if (judged.some((each) => each.outcome === 'info')) seen.byCrashed++;
           }
         }),
-        { numRuns: runs(8_000) },
+        { numRuns: scaleRuns(8_000) },
       );
-      expect(seen.valid).toBeGreaterThan(runs(2_000));
-      expect(seen.refuted).toBeGreaterThan(runs(800));
-      expect(seen.byCrashed).toBeGreaterThan(runs(200));
-      expect(seen.conflicts).toBeGreaterThan(runs(20));
+      expect(seen.valid).toBeGreaterThan(scaleRuns(2_000));
+      expect(seen.refuted).toBeGreaterThan(scaleRuns(800));
+      expect(seen.byCrashed).toBeGreaterThan(scaleRuns(200));
+      expect(seen.conflicts).toBeGreaterThan(scaleRuns(20));
       // The check is incomplete, but it misses few illegal histories of this size.
       expect(seen.missed).toBeLessThan(seen.refuted);
     });
@@ -105,11 +109,11 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
       let found = 0;
       fc.assert(
         fc.property(shapes(model, 5, 60), (shape) => {
-          const operations = damaged(shape);
+          const operations = generateCorruptedHistory(shape);
           const table = Table.of(operations);
           const rank = find(table, model)?.rank;
           const at = rank === undefined ? undefined : (table.events[rank] as number) >>> 1;
-          expect(at).toBe(byDefinition(operations));
+          expect(at).toBe(findShortageByDefinition(operations));
           if (at !== undefined) found++;
         }),
         { numRuns: 1_000 },
@@ -122,9 +126,9 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
       const known = defined(MODELS.get(model), 'a model');
       fc.assert(
         fc.property(shapes(model, 20, 80), (shape) => {
-          const table = Table.of(damaged(shape));
+          const table = Table.of(generateCorruptedHistory(shape));
           const found = find(table, model);
-          const search = new Search(compile(table, known));
+          const search = new WglSearch(compileSearchProblem(table, known));
           const isLinearizable = search.advance(200_000)?.type === 'linearizable';
           expect(found !== undefined && isLinearizable).toBe(false);
           if (isLinearizable) seen.valid++;
@@ -141,7 +145,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
 /**
  * Makes all outcomes outside `strong` unknown: mutations become optional, and reads are dropped.
  */
-function weak(table: Table, strong: readonly number[]): readonly Operation[] {
+function weakenOthers(table: Table, strong: readonly number[]): readonly Operation[] {
   return table.operations().flatMap((each, row): Operation[] => {
     if (strong.includes(row)) return [each];
     if (!each.applied || each.f === 'read' || each.f === 'get') return [];
@@ -150,7 +154,7 @@ function weak(table: Table, strong: readonly number[]): readonly Operation[] {
 }
 
 /** Returns the index of the first operation that needs one write too many, from the definition. */
-function byDefinition(operations: readonly Operation[]): number | undefined {
+function findShortageByDefinition(operations: readonly Operation[]): number | undefined {
   const makes = ({ f, input, applied }: Operation): Json | undefined => {
     if (f === 'cas') return applied ? ((input as readonly Json[])[1] ?? null) : undefined;
     if (f === 'write' || f === 'put') return input;

@@ -6,7 +6,7 @@ import { NO_VALUE, type Overwrites } from './problem.ts';
 const CONFLICT_MAX = 100;
 
 /** A prefix of the history with too few writes to explain the observed values. */
-export interface Unexplained {
+export interface WriteShortage {
   /** The rank of the completion that ends the non-linearizable prefix. */
   readonly rank: number;
   /** Completed operations that refute the history on their own, or undefined if too many. */
@@ -37,14 +37,14 @@ export interface Unexplained {
  * All of this is known when `r` completes. Mutations that are pending then count as explanations,
  * as if they had crashed. So the prefix that ends with that completion is refuted.
  */
-export function findUnexplained(
+export function findWriteShortage(
   table: Table,
   overwrites: Overwrites,
   initial: number,
-): Unexplained | undefined {
+): WriteShortage | undefined {
   const { events, invoke, return: returns } = table;
-  const { count, made, required } = numberValues(table, overwrites, initial);
-  const later = new Later(table, overwrites, required);
+  const { count, produced, required } = numberValues(table, overwrites, initial);
+  const later = new OverwriteIndex(table, overwrites, required);
   // The number of pending mutations and of crashed mutations that produce each value.
   const open = new Int32Array(count);
   const crashed = new Int32Array(count);
@@ -55,18 +55,18 @@ export function findUnexplained(
   const sinceApart = new Int32Array(count).fill(NONE);
   const visits = new Int32Array(count);
   // The new visits in completion order. They never outnumber the crashed mutations.
-  const apartFrom: Apart[] = [];
+  const newVisits: NewVisit[] = [];
   sinceMade[0] = 0;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     const row = event >>> 1;
-    const makes = made[row] as number;
+    const makes = produced[row] as number;
     if ((event & 1) === 0) {
       invoked++;
       if (makes === NONE) continue;
-      const begun = returns[row] === NEVER ? crashed : open;
-      begun[makes] = (begun[makes] as number) + 1;
+      const counts = returns[row] === NEVER ? crashed : open;
+      counts[makes] = (counts[makes] as number) + 1;
       continue;
     }
     const value = required[row] as number;
@@ -74,16 +74,16 @@ export function findUnexplained(
       if (value === count) return { rank, conflict: [row] };
       const from = invoke[row] as number;
       const since = sinceMade[value] as number;
-      const overBy = since === NONE ? NONE : later.than(since, value);
+      const overBy = since === NONE ? NONE : later.overwrittenBy(since, value);
       const apart = sinceApart[value] as number;
-      const apartBy = apart === NONE ? NONE : later.than(apart, value);
+      const apartBy = apart === NONE ? NONE : later.overwrittenBy(apart, value);
       if (open[value] === 0 && overBy < from && apartBy < from) {
-        apartFrom.push({ row, value, overBy, apartBy });
+        newVisits.push({ row, value, overBy, apartBy });
         sinceApart[value] = invoked;
         const needed = (visits[value] as number) + 1;
         if (needed > (crashed[value] as number)) {
-          const those = apartFrom.filter((each) => each.value === value);
-          return { rank, conflict: conflictOf(table, made, those) };
+          const those = newVisits.filter((each) => each.value === value);
+          return { rank, conflict: buildConflict(table, produced, those) };
         }
         visits[value] = needed;
       }
@@ -97,7 +97,7 @@ export function findUnexplained(
 }
 
 /** An operation whose observed value can only be explained by one more crashed mutation. */
-interface Apart {
+interface NewVisit {
   readonly row: number;
   readonly value: number;
   /** The ranks of two completions that prove that earlier writes of the value were overwritten. */
@@ -110,7 +110,11 @@ interface Apart {
  *
  * @param visits - the new visits to one value, which outnumber its crashed mutations by one
  */
-function conflictOf(table: Table, made: Int32Array, visits: Apart[]): number[] | undefined {
+function buildConflict(
+  table: Table,
+  produced: Int32Array,
+  visits: NewVisit[],
+): number[] | undefined {
   const { events, invoke, return: returns, size } = table;
   const rows = new Set<number>();
   for (const { row, overBy, apartBy } of visits) {
@@ -122,30 +126,30 @@ function conflictOf(table: Table, made: Int32Array, visits: Apart[]): number[] |
   const last = visits.at(-1);
   const end = last === undefined ? 0 : (returns[last.row] as number);
   for (let row = 0; row < size && (invoke[row] as number) < end; row++) {
-    if (made[row] !== last?.value || returns[row] === NEVER) continue;
+    if (produced[row] !== last?.value || returns[row] === NEVER) continue;
     rows.add(row);
     if (rows.size > CONFLICT_MAX) return undefined;
   }
   return [...rows].toSorted((a, b) => a - b);
 }
 
-interface Numbered {
+interface NumberedValues {
   readonly count: number;
   /** The number of the value that each row produces (0 is the initial value), or NONE. */
-  readonly made: Int32Array;
+  readonly produced: Int32Array;
   /** The number of the value that each row requires (`count` if it is never produced), or NONE. */
   readonly required: Int32Array;
 }
 
-function numberValues(table: Table, overwrites: Overwrites, initial: number): Numbered {
+function numberValues(table: Table, overwrites: Overwrites, initial: number): NumberedValues {
   const { size } = table;
   const { requires, produces, isReadOnly } = overwrites;
   const numbers = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
-  const made = new Int32Array(size).fill(NONE);
+  const produced = new Int32Array(size).fill(NONE);
   const required = new Int32Array(size).fill(NONE);
   numbers.add(initial);
   for (let row = 0; row < size; row++) {
-    if (isReadOnly[row] === 0) made[row] = numbers.add(produces[row] as number);
+    if (isReadOnly[row] === 0) produced[row] = numbers.add(produces[row] as number);
   }
   const count = numbers.size;
   for (let row = 0; row < size; row++) {
@@ -154,11 +158,11 @@ function numberValues(table: Table, overwrites: Overwrites, initial: number): Nu
     const number = numbers.get(id);
     required[row] = number === NONE ? count : number;
   }
-  return { count, made, required };
+  return { count, produced, required };
 }
 
 /** Finds the first completion, from a given row on, that proves that a value was overwritten. */
-class Later {
+class OverwriteIndex {
   /** The first completion of a mutation from each row on. The last entry is a sentinel. */
   readonly #mutation: Int32Array;
   /**
@@ -183,13 +187,13 @@ class Later {
       if (end !== NEVER && isReadOnly[row] === 0) {
         if (end < mutation) mutation = end;
       } else if (end !== NEVER && required[row] !== NONE) {
-        const its = required[row] as number;
-        if (its === value) {
+        const readValue = required[row] as number;
+        if (readValue === value) {
           if (end < read) read = end;
         } else if (end < read) {
           other = read;
           read = end;
-          value = its;
+          value = readValue;
         } else if (end < other) {
           other = end;
         }
@@ -202,7 +206,7 @@ class Later {
   }
 
   /** Returns the rank by which a value held at the invocation of `row` is gone, or NEVER. */
-  than(row: number, value: number): number {
+  overwrittenBy(row: number, value: number): number {
     const mutation = this.#mutation[row] as number;
     const read = (this.#value[row] === value ? this.#other[row] : this.#read[row]) as number;
     return mutation < read ? mutation : read;

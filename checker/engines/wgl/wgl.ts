@@ -1,9 +1,9 @@
 import type { UnknownReason } from '../../verdict.ts';
-import { Crashed } from './crashed.ts';
-import { Memo } from './memo.ts';
+import { CrashedOperationCounter } from './crashed.ts';
+import { ConfigurationCache } from './memo.ts';
 import { NONE } from '../numbering.ts';
-import type { Demands, Problem } from './problem.ts';
-import { arrange, layout, visibleLater } from './window.ts';
+import type { StateEffects, SearchProblem } from './problem.ts';
+import { trailToOrder, layOutEvents, findObservableWrites } from './event-layout.ts';
 
 export type SearchResult =
   /** `order` is a legal order of all completed operations and the crashed ones that they need. */
@@ -85,14 +85,14 @@ export interface SearchOptions {
  *
  * The search runs in slices, so that the caller can check the clock, run other tasks, or give up.
  */
-export class Search {
-  readonly #problem: Problem;
+export class WglSearch {
+  readonly #problem: SearchProblem;
   /** Undefined if the effect of some operation depends on the state. */
-  readonly #values: Demands | undefined;
+  readonly #values: StateEffects | undefined;
   /** Whether blind writes may return without being placed, see *Unobserved return* above. */
-  readonly #isAbsorbing: boolean;
+  readonly #mayOmitWrites: boolean;
   readonly #isLookingAhead: boolean;
-  readonly #memo: Memo;
+  readonly #memo: ConfigurationCache;
   readonly #memoryBytesMax: number;
   #spaceBytesMax: number;
 
@@ -104,19 +104,19 @@ export class Search {
   #position = 0;
   readonly #open: Int32Array;
   readonly #fresh: Int32Array;
-  readonly #crashed: Crashed;
+  readonly #crashed: CrashedOperationCounter;
   /** Bit sets of the pending reads and the pending blind writes. */
   readonly #reads: Int32Array;
   readonly #writes: Int32Array;
   readonly #key: Int32Array;
-  readonly #burden: Int32Array;
+  readonly #constraints: Int32Array;
   /** The pending operation that each bit of the bit sets stands for. Stale where the bit is 0. */
   readonly #occupant: Int32Array;
   /** The operations placed so far, in order. `~w` is a write `w` that returned unobserved. */
   #trail: Int32Array;
   #trailLength = 0;
   /** The number of completed operations that are not placed yet. */
-  #left: number;
+  #unplacedCount: number;
   /**
    * For each state, the number of unplaced operations: completed ones that require it, completed
    * ones that forbid it, and all that produce it.
@@ -141,14 +141,14 @@ export class Search {
   #stamp = 0;
 
   #result: SearchResult | undefined;
-  #orphan: number | undefined;
+  #unsatisfiable: number | undefined;
   #steps = 0;
   /**
    * The number of operations examined in this slice. Steps are slower with many pending or crashed
    * operations, and such a slice must end early.
    */
   #work = 0;
-  #workEnd = WORK_AT_FIRST;
+  #workEnd = FIRST_STEP_WORK_MAX;
   readonly #workPerStep: number;
   readonly #ends = new Map<number, readonly number[]>();
 
@@ -160,27 +160,27 @@ export class Search {
   #deepestLength = 0;
   #unchanged = 0;
 
-  constructor(problem: Problem, options: SearchOptions = {}) {
+  constructor(problem: SearchProblem, options: SearchOptions = {}) {
     const { completed, size, values } = problem;
     this.#problem = problem;
     this.#values = values;
     this.#isLookingAhead = options.isLookingAhead ?? true;
-    this.#isAbsorbing = this.#isLookingAhead && values !== undefined;
+    this.#mayOmitWrites = this.#isLookingAhead && values !== undefined;
     this.#memoryBytesMax = options.memoryBytesMax ?? 2 ** 29;
     this.#spaceBytesMax = this.#memoryBytesMax / 4;
-    const laidOut = layout(problem);
+    const laidOut = layOutEvents(problem);
     this.#events = laidOut.events;
     this.#slotOf = laidOut.slotOf;
-    this.#isVisible = visibleLater(problem, laidOut);
-    const words = (laidOut.slots + 31) >>> 5;
-    this.#open = new Int32Array(words);
-    this.#fresh = new Int32Array(words);
-    this.#occupant = new Int32Array(32 * words);
-    this.#crashed = new Crashed(problem, options.pools);
+    this.#isVisible = findObservableWrites(problem, laidOut);
+    const wordCount = (laidOut.slots + 31) >>> 5;
+    this.#open = new Int32Array(wordCount);
+    this.#fresh = new Int32Array(wordCount);
+    this.#occupant = new Int32Array(32 * wordCount);
+    this.#crashed = new CrashedOperationCounter(problem, options.pools);
     this.#workPerStep = laidOut.slots + this.#crashed.runs;
     this.#trail = new Int32Array(size);
     this.#deepest = new Int32Array(size);
-    this.#left = completed;
+    this.#unplacedCount = completed;
     const states = values?.states ?? 0;
     this.#demand = new Int32Array(states);
     this.#forbidden = new Int32Array(states);
@@ -190,22 +190,22 @@ export class Search {
     this.#needsFound = new Int32Array(states);
     this.#bestOfClass = new Int32Array(problem.classes);
     this.#stampOfClass = new Int32Array(problem.classes);
-    this.#stride = FRAME + 2 * words;
+    this.#stride = FRAME_HEADER_WORDS + 2 * wordCount;
     this.#frames = new Int32Array(64 * this.#stride);
     const bytes = this.#fixedBytes();
     const share = problem.space === undefined ? 1 : 1 / 2;
-    this.#reads = new Int32Array(words);
-    this.#writes = new Int32Array(words);
-    this.#key = new Int32Array(words);
-    this.#burden = new Int32Array(this.#isAbsorbing ? 2 * words : words);
+    this.#reads = new Int32Array(wordCount);
+    this.#writes = new Int32Array(wordCount);
+    this.#key = new Int32Array(wordCount);
+    this.#constraints = new Int32Array(this.#mayOmitWrites ? 2 * wordCount : wordCount);
     const { used, guards } = this.#crashed;
-    const configuration = { key: this.#key, burden: this.#burden, used, guards };
-    this.#memo = new Memo(configuration, (this.#memoryBytesMax - bytes) * share);
-    const orphan = this.#isLookingAhead ? this.#findOrphan() : NONE;
-    if (orphan === NONE) {
+    const configuration = { key: this.#key, constraints: this.#constraints, used, guards };
+    this.#memo = new ConfigurationCache(configuration, (this.#memoryBytesMax - bytes) * share);
+    const unsatisfiable = this.#isLookingAhead ? this.#findUnsatisfiable() : NONE;
+    if (unsatisfiable === NONE) {
       this.#enter(problem.initial);
     } else {
-      this.#orphan = orphan;
+      this.#unsatisfiable = unsatisfiable;
       this.#result = { type: 'not-linearizable' };
     }
   }
@@ -221,8 +221,8 @@ export class Search {
   }
 
   /** The number of configurations evicted from the cache to save memory. */
-  get forgotten(): number {
-    return this.#memo.forgotten;
+  get evicted(): number {
+    return this.#memo.evicted;
   }
 
   /**
@@ -239,7 +239,7 @@ export class Search {
    */
   get deepest(): { readonly blocked: number; readonly order: readonly number[] } | undefined {
     if (this.#blocked === NONE) return undefined;
-    const order = arrange(this.#problem, this.#deepest.subarray(0, this.#deepestLength));
+    const order = trailToOrder(this.#problem, this.#deepest.subarray(0, this.#deepestLength));
     return { blocked: this.#blocked, order: [...order] };
   }
 
@@ -249,8 +249,8 @@ export class Search {
   }
 
   /** An operation that requires a never-produced state, which refutes the history at once. */
-  get orphan(): number | undefined {
-    return this.#orphan;
+  get unsatisfiable(): number | undefined {
+    return this.#unsatisfiable;
   }
 
   /** Runs about `steps` more steps, or fewer if they are slow. Returns undefined if unfinished. */
@@ -263,7 +263,7 @@ export class Search {
     while (this.#result === undefined && this.#steps < until && this.#work < this.#workEnd) {
       if (space !== undefined) {
         if (space.bytesVisited > bytesEnd) break;
-        if ((this.#steps & 0xff) === 0) this.#forgetStates();
+        if ((this.#steps & 0xff) === 0) this.#evictStates();
       }
       if (this.#depth === 0) {
         this.#result = { type: 'not-linearizable' };
@@ -299,29 +299,29 @@ export class Search {
   #enter(state: number, isSameState = false): void {
     this.#steps++;
     this.#work += this.#workPerStep;
-    if (!isSameState) this.#greet(state);
-    const blocked = this.#goOn(state);
+    if (!isSameState) this.#onStateChange(state);
+    const blocked = this.#advancePosition(state);
     if (blocked === NONE) {
-      const order = arrange(this.#problem, this.#trail.subarray(0, this.#trailLength));
+      const order = trailToOrder(this.#problem, this.#trail.subarray(0, this.#trailLength));
       const runs = this.#crashed.isExact ? [] : this.#crashed.assign(order);
       this.#result =
         runs.length === 0 ? { type: 'linearizable', order } : { type: 'overused', runs };
       return;
     }
-    this.#weigh();
-    const isNew = this.#memo.add(this.#position, this.#indistinguishable(state));
+    this.#computeCacheKey();
+    const isNew = this.#memo.add(this.#position, this.#canonicalState(state));
     this.#work += this.#memo.takeWork();
     if (!isNew) return;
-    if (this.#left === 1) this.#recordEnd(state);
+    if (this.#unplacedCount === 1) this.#recordEnd(state);
     this.#recordProgress(blocked);
     const begin = this.#candidatesLength;
-    if (this.#isAbsorbing) this.#collectUseful(state, blocked);
+    if (this.#mayOmitWrites) this.#collectUseful(state, blocked);
     else this.#collect(state, blocked);
     this.#pushFrame(state, begin);
   }
 
   /** Places the pending reads that match a new state, and marks its writes as not fresh. */
-  #greet(state: number): void {
+  #onStateChange(state: number): void {
     const { isReadOnly } = this.#problem;
     for (let word = 0; word < this.#open.length; word++) {
       let bits = this.#open[word] as number;
@@ -331,7 +331,7 @@ export class Search {
         const operation = this.#occupant[32 * word + 31 - Math.clz32(bit)] as number;
         if (isReadOnly[operation] === 1) {
           if (this.#fits(state, operation)) this.#place(operation);
-        } else if (this.#isAbsorbing && this.#isPlainOf(operation, state)) {
+        } else if (this.#mayOmitWrites && this.#isBlindWriteOf(operation, state)) {
           this.#fresh[word] = (this.#fresh[word] as number) & ~bit;
         }
       }
@@ -339,7 +339,7 @@ export class Search {
   }
 
   /** Advances to the next completion of an unplaced operation. Returns it, or NONE at the end. */
-  #goOn(state: number): number {
+  #advancePosition(state: number): number {
     const { isReadOnly } = this.#problem;
     const events = this.#events;
     for (; this.#position < events.length; this.#position++) {
@@ -350,7 +350,10 @@ export class Search {
       const bit = 1 << (slot & 31);
       if ((event & 1) === 1) {
         const isOpen = ((this.#open[word] as number) & bit) !== 0;
-        if (isOpen && !(this.#isAbsorbing && this.#returnsUnseen(state, operation, word, bit))) {
+        if (
+          isOpen &&
+          !(this.#mayOmitWrites && this.#returnsUnobserved(state, operation, word, bit))
+        ) {
           return operation;
         }
         this.#vacate(slot);
@@ -362,7 +365,11 @@ export class Search {
         continue;
       }
       this.#open[word] = (this.#open[word] as number) | bit;
-      if (this.#isAbsorbing && this.#isPlain(operation) && !this.#isPlainOf(operation, state)) {
+      if (
+        this.#mayOmitWrites &&
+        this.#isBlindWrite(operation) &&
+        !this.#isBlindWriteOf(operation, state)
+      ) {
         this.#fresh[word] = (this.#fresh[word] as number) | bit;
       }
     }
@@ -375,7 +382,7 @@ export class Search {
     const word = slot >>> 5;
     if (this.#problem.isReadOnly[operation] === 1) {
       this.#reads[word] = (this.#reads[word] as number) | bit;
-    } else if (this.#isAbsorbing && this.#isPlain(operation)) {
+    } else if (this.#mayOmitWrites && this.#isBlindWrite(operation)) {
       this.#writes[word] = (this.#writes[word] as number) | bit;
     }
   }
@@ -392,15 +399,15 @@ export class Search {
    * placed. An open write that is not fresh dominates both, because it may be placed or omitted.
    * For other mutations, open and placed are incomparable.
    */
-  #weigh(): void {
-    const words = this.#open.length;
-    for (let word = 0; word < words; word++) {
+  #computeCacheKey(): void {
+    const wordCount = this.#open.length;
+    for (let word = 0; word < wordCount; word++) {
       const open = this.#open[word] as number;
       const reads = this.#reads[word] as number;
       const writes = this.#writes[word] as number;
       this.#key[word] = open & ~reads & ~writes;
-      this.#burden[word] = (open & reads) | (writes & ~open);
-      if (this.#isAbsorbing) this.#burden[words + word] = this.#fresh[word] as number;
+      this.#constraints[word] = (open & reads) | (writes & ~open);
+      if (this.#mayOmitWrites) this.#constraints[wordCount + word] = this.#fresh[word] as number;
     }
   }
 
@@ -409,13 +416,13 @@ export class Search {
    * placed if it writes the current state, and is otherwise omitted, because it can take effect
    * unobserved earlier. Returns false if the search must branch on the write as usual.
    */
-  #returnsUnseen(state: number, operation: number, word: number, bit: number): boolean {
-    if (!this.#isPlain(operation) || ((this.#fresh[word] as number) & bit) !== 0) return false;
+  #returnsUnobserved(state: number, operation: number, word: number, bit: number): boolean {
+    if (!this.#isBlindWrite(operation) || ((this.#fresh[word] as number) & bit) !== 0) return false;
     if (this.#isVisible[operation] !== 0) return false;
     // Many writes may return in one step, and each examines all open operations.
     this.#work += this.#open.length;
     if (this.#work > this.#workEnd) return false;
-    const { requires, forbids, produces } = this.#values as Demands;
+    const { requires, forbids, produces } = this.#values as StateEffects;
     for (let w = 0; w < this.#open.length; w++) {
       let bits = this.#open[w] as number;
       while (bits !== 0) {
@@ -426,8 +433,8 @@ export class Search {
         if (requires[other] === produces[operation] || forbids[other] !== NONE) return false;
       }
     }
-    if (this.#isLastSupply(state, operation)) return false;
-    if (this.#isPlainOf(operation, state)) this.#place(operation);
+    if (this.#isLastProducer(state, operation)) return false;
+    if (this.#isBlindWriteOf(operation, state)) this.#place(operation);
     else this.#leaveOut(operation);
     return true;
   }
@@ -437,7 +444,7 @@ export class Search {
    * have the same continuations. The result depends only on which completed operations are placed,
    * since crashed ones always count as remaining. So equal configurations get equal cache keys.
    */
-  #indistinguishable(state: number): number {
+  #canonicalState(state: number): number {
     const values = this.#values;
     if (values === undefined) return state;
     const isKnown =
@@ -449,7 +456,7 @@ export class Search {
 
   /** Collects the mutations to try next: one legal mutation of each class. */
   #collect(state: number, blocked: number): void {
-    const { isReadOnly, isFree, classOf, return: returns } = this.#problem;
+    const { isReadOnly, commutesWithConcurrent, classOf, return: returns } = this.#problem;
     const firstReturn = returns[blocked] as number;
     const stamp = ++this.#stamp;
     const begin = this.#candidatesLength;
@@ -461,14 +468,14 @@ export class Search {
         bits ^= bit;
         const operation = this.#occupant[32 * word + 31 - Math.clz32(bit)] as number;
         if (isReadOnly[operation] === 1) continue;
-        const isFitting = this.#fits(state, operation);
-        if (isFree?.[operation] === 1) {
+        const isLegal = this.#fits(state, operation);
+        if (commutesWithConcurrent?.[operation] === 1) {
           // A commuting operation that is illegal now will never become legal.
           this.#candidatesLength = begin;
-          if (isFitting) this.#push(operation);
+          if (isLegal) this.#push(operation);
           return;
         }
-        if (isFitting) this.#consider(operation, stamp);
+        if (isLegal) this.#consider(operation, stamp);
       }
     }
     this.#sortByReturn(begin);
@@ -484,7 +491,7 @@ export class Search {
   /** Gives up if the states far exceed the memory limit. One step may compute thousands. */
   #runsOutOfMemory(): boolean {
     const bytes = this.#problem.space?.bytes ?? 0;
-    if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_ALWAYS)) return false;
+    if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_MIN_LIMIT)) return false;
     this.#result = { type: 'unknown', reason: 'memory' };
     return true;
   }
@@ -492,22 +499,22 @@ export class Search {
   /** Collects the useful mutations (see the class comment) if no effect depends on the state. */
   #collectUseful(state: number, blocked: number): void {
     const { classOf, isReadOnly, return: returns } = this.#problem;
-    const { requires, produces } = this.#values as Demands;
+    const { requires, produces } = this.#values as StateEffects;
     const firstReturn = returns[blocked] as number;
     const stamp = ++this.#stamp;
     const isLeaving = this.#findNeeds(state, firstReturn, stamp);
     const needs = this.#stampOfNeed;
     const hasFresh = this.#hasFresh();
     let begin = this.#candidatesLength;
-    const made = produces[blocked] as number;
+    const produced = produces[blocked] as number;
     // Placing a write of the current state is better, because it ends the freshness of other
     // writes.
     const mayBeLeftOut =
-      this.#isPlain(blocked) &&
+      this.#isBlindWrite(blocked) &&
       !this.#isFresh(blocked) &&
-      !(hasFresh && made === state) &&
-      !this.#isLastSupply(state, blocked);
-    const isLeftOutLast = mayBeLeftOut && this.#nextRequired(state) === made;
+      !(hasFresh && produced === state) &&
+      !this.#isLastProducer(state, blocked);
+    const isLeftOutLast = mayBeLeftOut && this.#nextRequired(state) === produced;
     if (mayBeLeftOut && !isLeftOutLast) {
       this.#push(~blocked);
       begin++;
@@ -530,7 +537,7 @@ export class Search {
             ? hasFresh && (needs[next] === stamp || operation === blocked)
             : needs[next] === stamp || isLeaving || operation === blocked;
         if (isUseful) this.#considerUnlessDead(state, operation, stamp);
-        else this.#dismiss(classOf[operation] as number, stamp);
+        else this.#excludeClass(classOf[operation] as number, stamp);
       }
     }
     this.#sortByReturn(begin);
@@ -555,7 +562,7 @@ export class Search {
    * produce those. Returns true if an open operation forbids the current state.
    */
   #findNeeds(state: number, firstReturn: number, stamp: number): boolean {
-    const { requires, forbids } = this.#values as Demands;
+    const { requires, forbids } = this.#values as StateEffects;
     const needs = this.#stampOfNeed;
     const found = this.#needsFound;
     let count = 0;
@@ -590,21 +597,21 @@ export class Search {
 
   /** Returns the state that the next returning operations require, or NONE if it is current. */
   #nextRequired(state: number): number {
-    const { requires } = this.#values as Demands;
+    const { requires } = this.#values as StateEffects;
     const end = Math.min(this.#events.length, this.#position + LOOK_AHEAD_EVENTS);
     for (let at = this.#position + 1; at < end; at++) {
       const event = this.#events[at] as number;
       if ((event & 1) === 0) continue;
       const operation = event >>> 1;
       const required = requires[operation] as number;
-      if (required === NONE || !this.#isLeft(operation)) continue;
+      if (required === NONE || !this.#isUnplaced(operation)) continue;
       return required === state ? NONE : required;
     }
     return NONE;
   }
 
   /** Returns true if an operation that returns after the position is not placed yet. */
-  #isLeft(operation: number): boolean {
+  #isUnplaced(operation: number): boolean {
     const { invoke, return: returns } = this.#problem;
     const blocked = (this.#events[this.#position] as number) >>> 1;
     if ((invoke[operation] as number) > (returns[blocked] as number)) return true;
@@ -620,13 +627,13 @@ export class Search {
   }
 
   /** Returns true for an unconditional write. Valid only if no effect depends on the state. */
-  #isPlain(operation: number): boolean {
-    const { requires, produces } = this.#values as Demands;
+  #isBlindWrite(operation: number): boolean {
+    const { requires, produces } = this.#values as StateEffects;
     return requires[operation] === NONE && produces[operation] !== NONE;
   }
 
-  #isPlainOf(operation: number, state: number): boolean {
-    const { requires, produces } = this.#values as Demands;
+  #isBlindWriteOf(operation: number, state: number): boolean {
+    const { requires, produces } = this.#values as StateEffects;
     return produces[operation] === state && requires[operation] === NONE;
   }
 
@@ -647,7 +654,7 @@ export class Search {
    * remaining operation can produce again.
    */
   #isDeadEnd(state: number, operation: number): boolean {
-    const { produces, requires } = this.#values as Demands;
+    const { produces, requires } = this.#values as StateEffects;
     if (produces[operation] === state) return false;
     const isOwn = operation < this.#problem.completed && requires[operation] === state;
     const demand = (this.#demand[state] as number) - (isOwn ? 1 : 0);
@@ -655,9 +662,9 @@ export class Search {
   }
 
   /** Returns true if a write must not be omitted, as the last producer of a required value. */
-  #isLastSupply(state: number, operation: number): boolean {
-    const made = (this.#values as Demands).produces[operation] as number;
-    return made !== state && this.#demand[made] !== 0 && this.#supply[made] === 1;
+  #isLastProducer(state: number, operation: number): boolean {
+    const produced = (this.#values as StateEffects).produces[operation] as number;
+    return produced !== state && this.#demand[produced] !== 0 && this.#supply[produced] === 1;
   }
 
   /**
@@ -667,15 +674,17 @@ export class Search {
   #isUseful(state: number, operation: number): boolean {
     const values = this.#values;
     if (values === undefined) return true;
-    const made = values.produces[operation] as number;
-    if (made === state) return false;
+    const produced = values.produces[operation] as number;
+    if (produced === state) return false;
     return (
-      this.#demand[made] !== 0 || values.crashedDemand[made] !== 0 || this.#forbidden[state] !== 0
+      this.#demand[produced] !== 0 ||
+      values.crashedDemand[produced] !== 0 ||
+      this.#forbidden[state] !== 0
     );
   }
 
   /** Returns a completed operation that requires a state that is never produced, or NONE. */
-  #findOrphan(): number {
+  #findUnsatisfiable(): number {
     const { completed, initial } = this.#problem;
     const values = this.#values;
     if (values === undefined) return NONE;
@@ -693,12 +702,14 @@ export class Search {
   /** Adds a candidate step. Of interchangeable operations, only the first to return is kept. */
   #consider(operation: number, stamp: number): void {
     const { classOf, return: returns } = this.#problem;
-    const itsClass = classOf[operation] as number;
+    const operationClass = classOf[operation] as number;
     const at =
-      this.#stampOfClass[itsClass] === stamp ? (this.#bestOfClass[itsClass] as number) : NONE;
+      this.#stampOfClass[operationClass] === stamp
+        ? (this.#bestOfClass[operationClass] as number)
+        : NONE;
     if (at === NONE) {
-      this.#stampOfClass[itsClass] = stamp;
-      this.#bestOfClass[itsClass] = this.#candidatesLength;
+      this.#stampOfClass[operationClass] = stamp;
+      this.#bestOfClass[operationClass] = this.#candidatesLength;
       this.#push(operation);
     } else if (
       (returns[operation] as number) < (returns[this.#candidates[at] as number] as number)
@@ -708,15 +719,15 @@ export class Search {
   }
 
   /** Excludes all operations of a class from the candidates, including crashed ones. */
-  #dismiss(itsClass: number, stamp: number): void {
-    if (this.#stampOfClass[itsClass] === stamp) return;
-    this.#stampOfClass[itsClass] = stamp;
-    this.#bestOfClass[itsClass] = NONE;
+  #excludeClass(operationClass: number, stamp: number): void {
+    if (this.#stampOfClass[operationClass] === stamp) return;
+    this.#stampOfClass[operationClass] = stamp;
+    this.#bestOfClass[operationClass] = NONE;
   }
 
   #push(operation: number): void {
     if (this.#candidatesLength === this.#candidates.length) {
-      this.#candidates = enlarged(this.#candidates);
+      this.#candidates = doubleCapacity(this.#candidates);
     }
     this.#candidates[this.#candidatesLength++] = operation;
   }
@@ -745,7 +756,7 @@ export class Search {
   /** Appends a pending or crashed operation to the order. */
   #place(operation: number): void {
     this.#record(operation, operation);
-    if (this.#isAbsorbing && this.#isPlain(operation)) this.#fresh.fill(0);
+    if (this.#mayOmitWrites && this.#isBlindWrite(operation)) this.#fresh.fill(0);
     if (operation < this.#problem.completed) {
       this.#close(operation);
       return;
@@ -769,12 +780,12 @@ export class Search {
   #record(operation: number, entry: number): void {
     if (this.#trailLength === this.#trail.length) {
       // Under relaxed counting, a crashed operation may appear several times.
-      this.#trail = enlarged(this.#trail);
-      this.#deepest = enlarged(this.#deepest);
+      this.#trail = doubleCapacity(this.#trail);
+      this.#deepest = doubleCapacity(this.#deepest);
     }
     this.#trail[this.#trailLength++] = entry;
     const isCompleted = operation < this.#problem.completed;
-    if (isCompleted) this.#left--;
+    if (isCompleted) this.#unplacedCount--;
     // Under relaxed counting, crashed operations are never used up.
     if (isCompleted || this.#crashed.isExact) this.#count(operation, -1);
   }
@@ -782,7 +793,7 @@ export class Search {
   #pushFrame(state: number, candidatesBegin: number): void {
     const at = this.#depth++ * this.#stride;
     if (at === this.#frames.length) {
-      this.#frames = enlarged(this.#frames);
+      this.#frames = doubleCapacity(this.#frames);
     }
     const frames = this.#frames;
     frames[at + POSITION] = this.#position;
@@ -791,10 +802,10 @@ export class Search {
     frames[at + CANDIDATE] = candidatesBegin;
     frames[at + CANDIDATES_BEGIN] = candidatesBegin;
     frames[at + CANDIDATES_END] = this.#candidatesLength;
-    const words = this.#open.length;
-    for (let word = 0; word < words; word++) {
-      frames[at + FRAME + word] = this.#open[word] as number;
-      frames[at + FRAME + words + word] = this.#fresh[word] as number;
+    const wordCount = this.#open.length;
+    for (let word = 0; word < wordCount; word++) {
+      frames[at + FRAME_HEADER_WORDS + word] = this.#open[word] as number;
+      frames[at + FRAME_HEADER_WORDS + wordCount + word] = this.#fresh[word] as number;
     }
   }
 
@@ -810,10 +821,10 @@ export class Search {
       else this.#vacate(slot);
     }
     this.#undo(frames[at + TRAIL] as number);
-    const words = this.#open.length;
-    for (let word = 0; word < words; word++) {
-      this.#open[word] = frames[at + FRAME + word] as number;
-      this.#fresh[word] = frames[at + FRAME + words + word] as number;
+    const wordCount = this.#open.length;
+    for (let word = 0; word < wordCount; word++) {
+      this.#open[word] = frames[at + FRAME_HEADER_WORDS + word] as number;
+      this.#fresh[word] = frames[at + FRAME_HEADER_WORDS + wordCount + word] as number;
     }
   }
 
@@ -823,8 +834,8 @@ export class Search {
       const entry = this.#trail[--this.#trailLength] as number;
       const operation = entry < 0 ? ~entry : entry;
       const isCompleted = operation < completed;
-      if (isCompleted) this.#left++;
-      else this.#crashed.giveBack(operation);
+      if (isCompleted) this.#unplacedCount++;
+      else this.#crashed.release(operation);
       if (isCompleted || this.#crashed.isExact) this.#count(operation, 1);
     }
     if (trailLength < this.#unchanged) this.#unchanged = trailLength;
@@ -844,9 +855,11 @@ export class Search {
   }
 
   #recordEnd(state: number): void {
-    if (this.#ends.size >= ENDS_MAX || this.#ends.has(state)) return;
+    if (this.#ends.size >= FINAL_STATES_MAX || this.#ends.has(state)) return;
     if (this.#position !== this.#events.length - 1) return;
-    this.#ends.set(state, [...arrange(this.#problem, this.#trail.subarray(0, this.#trailLength))]);
+    this.#ends.set(state, [
+      ...trailToOrder(this.#problem, this.#trail.subarray(0, this.#trailLength)),
+    ]);
   }
 
   #recordProgress(blocked: number): void {
@@ -862,14 +875,14 @@ export class Search {
   }
 
   /** Discards the states that are not on the current path if the states use too much memory. */
-  #forgetStates(): void {
+  #evictStates(): void {
     const { space } = this.#problem;
     if (space === undefined || space.bytes <= this.#spaceBytesMax) return;
     const live = new Int32Array(this.#depth);
     for (let i = 0; i < live.length; i++) {
       live[i] = this.#frames[i * this.#stride + STATE] as number;
     }
-    space.forgetAllBut(live);
+    space.retainOnly(live);
     for (let i = 0; i < live.length; i++) {
       this.#frames[i * this.#stride + STATE] = live[i] as number;
     }
@@ -886,7 +899,7 @@ export class Search {
   }
 }
 
-function enlarged(array: Int32Array): Int32Array {
+function doubleCapacity(array: Int32Array): Int32Array {
   const larger = new Int32Array(2 * array.length);
   larger.set(array);
   return larger;
@@ -896,13 +909,13 @@ function enlarged(array: Int32Array): Int32Array {
 const WORK_PER_STEP = 500;
 const STATE_BYTES_PER_STEP = 32_000;
 /** The work limit of the first step, which runs in the constructor. */
-const WORK_AT_FIRST = 1_000_000;
+const FIRST_STEP_WORK_MAX = 1_000_000;
 /** States of up to this many bytes in total never abort a step, regardless of the memory limit. */
-const STATE_BYTES_ALWAYS = 2 ** 24;
+const STATE_BYTES_MIN_LIMIT = 2 ** 24;
 const INSERTION_SORT_MAX = 256;
 
 /** The maximum number of orders with different final states that are kept as evidence. */
-export const ENDS_MAX = 8;
+export const FINAL_STATES_MAX = 8;
 
 /** The number of events that `#nextRequired` scans, roughly the number of pending operations. */
 const LOOK_AHEAD_EVENTS = 24;
@@ -914,4 +927,4 @@ const TRAIL = 2;
 const CANDIDATE = 3;
 const CANDIDATES_BEGIN = 4;
 const CANDIDATES_END = 5;
-const FRAME = 6;
+const FRAME_HEADER_WORDS = 6;

@@ -2,46 +2,46 @@ import type { Json } from '../../history/history.ts';
 import { parseEdn } from '../edn/edn-value.ts';
 import { EntryError } from '../entries.ts';
 import { parseJson } from '../json/json-value.ts';
-import { truthOfSpreadsheet } from './truth.ts';
+import { parseLocalizedBoolean } from './booleans.ts';
 
 /** The decimal separator. */
 export type DecimalSign = '.' | ',';
 
 /** The spellings of null in programs and spreadsheets. */
-const NOTHING = /^(?:null|nil|none|undefined|nan|n\/a|#n\/a|<nil>|<null>|\\n)$/i;
+const NULL_SPELLINGS = /^(?:null|nil|none|undefined|nan|n\/a|#n\/a|<nil>|<null>|\\n)$/i;
 /** Matches a formula-like cell that is escaped with a leading apostrophe. */
-const GUARDED = /^'+[=+\-@\t\r]/;
+const ESCAPED_FORMULA = /^'+[=+\-@\t\r]/;
 
 /**
  * Parses a CSV cell as JSON, or as a null, boolean, number or list in the notation of spreadsheets,
  * Python, Go or Clojure. Any other cell is returned as a trimmed string.
  */
-export function valueOfCell(cell: string, decimal: DecimalSign = '.'): Json {
+export function parseCellValue(cell: string, decimal: DecimalSign = '.'): Json {
   const text = cell.trim();
-  if (text === '' || NOTHING.test(text) || text === 'NA') return null;
+  if (text === '' || NULL_SPELLINGS.test(text) || text === 'NA') return null;
   const first = text.charCodeAt(0);
   // 39 is an apostrophe.
-  if (first === 39) return GUARDED.test(text) ? text.slice(1) : text;
+  if (first === 39) return ESCAPED_FORMULA.test(text) ? text.slice(1) : text;
   const lower = text.length <= 5 ? text.toLowerCase() : '';
   if (lower === 'true' || lower === 'false') return lower === 'true';
-  const told = truthOfSpreadsheet(text);
-  if (told !== undefined) return told;
-  const plain = plainNumber(text, decimal);
-  return parsed(plain, parseJson) ?? listOf(plain) ?? text;
+  const localizedBoolean = parseLocalizedBoolean(text);
+  if (localizedBoolean !== undefined) return localizedBoolean;
+  const plain = normalizeNumber(text, decimal);
+  return tryParse(plain, parseJson) ?? parsePrintedList(plain) ?? text;
 }
 
 /** Parses a cell that holds a name, as a bare or JSON string. Returns undefined for null. */
-export function nameOfCell(cell: string): string | undefined {
+export function parseCellName(cell: string): string | undefined {
   const text = cell.trim();
-  if (text === '' || NOTHING.test(text)) return undefined;
+  if (text === '' || NULL_SPELLINGS.test(text)) return undefined;
   const first = text.charCodeAt(0);
-  if (first === 39 && GUARDED.test(text)) return text.slice(1);
-  const name = first === 34 && text.endsWith('"') ? parsed(text, parseJson) : undefined;
+  if (first === 39 && ESCAPED_FORMULA.test(text)) return text.slice(1);
+  const name = first === 34 && text.endsWith('"') ? tryParse(text, parseJson) : undefined;
   return typeof name === 'string' ? name : text;
 }
 
 /** Rewrites a localized number in JSON notation. Any other text is returned unchanged. */
-export function plainNumber(text: string, decimal: DecimalSign): string {
+export function normalizeNumber(text: string, decimal: DecimalSign): string {
   if (!/^[+-]?\d[\d.,]*(?:[eE][+-]?\d+)?$/.test(text)) return text;
   const thousands = decimal === '.' ? ',' : '.';
   const isGrouped = text.includes(thousands) && hasGroups(text, thousands);
@@ -58,9 +58,11 @@ function hasGroups(text: string, sign: string): boolean {
 }
 
 /** Parses a list as Python or Clojure prints it. */
-function listOf(text: string): Json | undefined {
+function parsePrintedList(text: string): Json | undefined {
   if (!/^(?:[[({]|#\{|(?:frozen)?set\()/.test(text)) return undefined;
-  return parsed(ofPython(text), parseJson) ?? parsed(text, (each) => parseEdn(each) ?? null);
+  return (
+    tryParse(pythonToJson(text), parseJson) ?? tryParse(text, (each) => parseEdn(each) ?? null)
+  );
 }
 
 const PYTHON =
@@ -70,13 +72,15 @@ const ESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
 const SET = /^(?:frozen)?set\((.*)\)$/s;
 /** Matches a Python set: braces around elements instead of key-value pairs. */
-const ELEMENTS = /^\{((?:[^'"{}:]|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")+)\}$/s;
+const PYTHON_SET_LITERAL = /^\{((?:[^'"{}:]|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")+)\}$/s;
 
-function ofPython(printed: string): string {
-  const text = printed.replace(SET, (_, inner: string) => inner || '[]').replace(ELEMENTS, '[$1]');
+function pythonToJson(printed: string): string {
+  const text = printed
+    .replace(SET, (_, inner: string) => inner || '[]')
+    .replace(PYTHON_SET_LITERAL, '[$1]');
   return text.replaceAll(PYTHON, (token, single?: string, double?: string) => {
     const inner = single ?? double;
-    if (inner !== undefined) return JSON.stringify(unescaped(inner));
+    if (inner !== undefined) return JSON.stringify(unescapePython(inner));
     if (token === 'None') return 'null';
     if (token === 'True' || token === 'False') return token.toLowerCase();
     if (token.startsWith(',')) return '';
@@ -84,7 +88,7 @@ function ofPython(printed: string): string {
   });
 }
 
-function unescaped(text: string): string {
+function unescapePython(text: string): string {
   return text.replaceAll(
     ESCAPE,
     (_, two?: string, four?: string, eight?: string, character: string = '') => {
@@ -96,7 +100,7 @@ function unescaped(text: string): string {
   );
 }
 
-function parsed(text: string, parse: (text: string) => Json): Json | undefined {
+function tryParse(text: string, parse: (text: string) => Json): Json | undefined {
   try {
     return parse(text);
   } catch (error) {
@@ -106,10 +110,13 @@ function parsed(text: string, parse: (text: string) => Json): Json | undefined {
 }
 
 /** The detected decimal separator, or a number that makes it ambiguous. */
-export type FoundSign = { readonly sign: DecimalSign } | { readonly ambiguous: string };
+export type DetectedSeparator = { readonly sign: DecimalSign } | { readonly ambiguous: string };
 
 /** Detects the decimal separator from a file's numbers, falling back to `defaultSign`. */
-export function decimalSignOf(cells: Iterable<string>, usual: DecimalSign): FoundSign {
+export function detectDecimalSeparator(
+  cells: Iterable<string>,
+  defaultSign: DecimalSign,
+): DetectedSeparator {
   let open: string | undefined;
   let hasPlain = false;
   let hasLong = false;
@@ -123,16 +130,16 @@ export function decimalSignOf(cells: Iterable<string>, usual: DecimalSign): Foun
       hasLong ||= /\d{4}/.test(text);
     } else if (marks.length > 1) {
       if (marks !== last.repeat(marks.length)) return { sign: last };
-      if (hasGroups(text, last)) return { sign: other(last) };
+      if (hasGroups(text, last)) return { sign: oppositeSeparator(last) };
     } else if (/^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)) open ??= text;
     else return { sign: last };
   }
-  if (open === undefined) return { sign: usual };
+  if (open === undefined) return { sign: defaultSign };
   const sign = open.includes(',') ? ',' : '.';
   // Thousands separators are used consistently. If every number has one, both readings sort alike.
-  return hasPlain && !hasLong && sign !== usual ? { ambiguous: open } : { sign };
+  return hasPlain && !hasLong && sign !== defaultSign ? { ambiguous: open } : { sign };
 }
 
-function other(sign: DecimalSign): DecimalSign {
+function oppositeSeparator(sign: DecimalSign): DecimalSign {
   return sign === '.' ? ',' : '.';
 }

@@ -1,22 +1,22 @@
 import type { Json } from '../../history/history.ts';
-import { nameOfCell, plainNumber, valueOfCell, type DecimalSign } from './cells.ts';
+import { parseCellName, normalizeNumber, parseCellValue, type DecimalSign } from './cells.ts';
 import type { Entries, Entry, EntryReader, InputError } from '../entries.ts';
 import { FieldNames, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
-import { Rows, type Cell, type Row } from './rows.ts';
+import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
 import {
-  columnsOf,
+  identifyColumns,
   findTable,
   isComment,
-  isPassedOver,
+  isSkippedRow,
   looksLikeTable,
-  signOf,
+  detectTableDecimal,
   type TableShape,
 } from './table-shape.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */
-const VALUES: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
-const INSTANTS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
+const VALUE_FIELDS: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
+const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
 /** The number of leading characters used to find the header and infer the columns. */
 const HEAD_CHARACTERS = 1 << 15;
 
@@ -39,7 +39,7 @@ export class CsvReader implements EntryReader {
   readonly #options: CsvOptions;
   /** The start of the file, buffered until it is long enough to find the header. */
   #head = '';
-  #table: Table | undefined;
+  #table: RowConverter | undefined;
   /** The column names, available once the header has been read. */
   names: FieldNames;
 
@@ -67,7 +67,7 @@ export class CsvReader implements EntryReader {
   }
 
   get isBetween(): boolean {
-    return this.#table?.rows.isBetween ?? false;
+    return this.#table?.rows.isBetweenRows ?? false;
   }
 
   skipLine(): void {
@@ -82,10 +82,10 @@ export class CsvReader implements EntryReader {
 
   end(): Entries {
     if (this.#table !== undefined) return this.#table.end();
-    const begun = this.#begin();
-    if (begun.error !== undefined || this.#table === undefined) return begun;
-    const last: Entries = (this.#table as Table).end();
-    return { ...last, entries: [...begun.entries, ...last.entries] };
+    const initial = this.#begin();
+    if (initial.error !== undefined || this.#table === undefined) return initial;
+    const last: Entries = (this.#table as RowConverter).end();
+    return { ...last, entries: [...initial.entries, ...last.entries] };
   }
 
   #begin(): Entries {
@@ -97,32 +97,38 @@ export class CsvReader implements EntryReader {
       if (head.trim() === '') return { entries: [] };
       return {
         entries: [],
-        error: at(1, 'no table found, expected a header row with column names'),
+        error: errorAtLine(1, 'no table found, expected a header row with column names'),
       };
     }
-    const rows = new Rows(shape.separator);
-    const first: Row[] = [];
+    const rows = new RowSplitter(shape.separator);
+    const first: CsvRow[] = [];
     const error = rows.push(head, first);
     const begin = first.findIndex(({ line }) => line === shape.header.line);
     // The header can only be missing here because of an error in an earlier row.
     if (begin < 0)
-      return { entries: [], error: at(error?.line ?? 1, error?.message ?? 'no table found') };
+      return {
+        entries: [],
+        error: errorAtLine(error?.line ?? 1, error?.message ?? 'no table found'),
+      };
     const data = first.slice(begin + 1);
-    const table = Table.of(shape, rows, data, this.names, decimal);
-    if (!(table instanceof Table)) return { entries: [], error: table };
+    const table = RowConverter.of(shape, rows, data, this.names, decimal);
+    if (!(table instanceof RowConverter)) return { entries: [], error: table };
     this.#table = table;
-    return table.entriesOf(data, error === undefined ? undefined : at(error.line, error.message));
+    return table.toEntries(
+      data,
+      error === undefined ? undefined : errorAtLine(error.line, error.message),
+    );
   }
 }
 
 /** Converts CSV rows to entries once the header is known. */
-class Table {
+class RowConverter {
   readonly titles: number;
   /** The number of comments that have a cell for each column, and so may be operations. */
   commentedRows = 0;
   readonly layout: TableLayout;
-  readonly rows: Rows;
-  readonly #header: Row;
+  readonly rows: RowSplitter;
+  readonly #header: CsvRow;
   readonly #columns: readonly (FieldName | undefined)[];
   readonly #decimal: DecimalSign;
   /** If every header cell is quoted, quotes do not make surrounding spaces significant. */
@@ -130,7 +136,7 @@ class Table {
 
   private constructor(
     { header, titles, separator }: TableShape,
-    rows: Rows,
+    rows: RowSplitter,
     columns: readonly (FieldName | undefined)[],
     decimal: DecimalSign,
   ) {
@@ -145,62 +151,72 @@ class Table {
 
   static of(
     shape: TableShape,
-    rows: Rows,
-    data: readonly Row[],
+    rows: RowSplitter,
+    data: readonly CsvRow[],
     names: FieldNames,
     decimal: DecimalSign | undefined,
-  ): Table | InputError {
+  ): RowConverter | InputError {
     const { header, separator } = shape;
-    const columns = columnsOf(header, data, names);
+    const columns = identifyColumns(header, data, names);
     const called = header.cells.map(({ text }) => text.trim());
     const twice = called.find((name, i) => name !== '' && called.indexOf(name) !== i);
-    if (twice !== undefined) return at(header.line, `duplicate column name ${twice}`);
+    if (twice !== undefined) return errorAtLine(header.line, `duplicate column name ${twice}`);
     const [missing] = names.missing;
     if (missing !== undefined) {
-      return at(header.line, `column ${missing} not found; the columns are ${called.join(', ')}`);
+      return errorAtLine(
+        header.line,
+        `column ${missing} not found; the columns are ${called.join(', ')}`,
+      );
     }
     if (!columns.includes('f')) {
       const message = `no column holds the function (f); the columns are ${called.join(', ')}`;
-      return at(header.line, message);
+      return errorAtLine(header.line, message);
     }
-    const found = decimal === undefined ? signOf(data, columns, separator) : { sign: decimal };
+    const found =
+      decimal === undefined ? detectTableDecimal(data, columns, separator) : { sign: decimal };
     if ('ambiguous' in found) {
-      return at(
+      return errorAtLine(
         lineOf(data, found.ambiguous) ?? header.line,
         `${found.ambiguous} may contain a decimal or a thousands separator: pass --decimal ` +
           'point or --decimal comma',
       );
     }
-    return new Table(shape, rows, columns, found.sign);
+    return new RowConverter(shape, rows, columns, found.sign);
   }
 
   push(text: string): Entries {
-    const rows: Row[] = [];
+    const rows: CsvRow[] = [];
     const error = this.rows.push(text, rows);
-    return this.entriesOf(rows, error === undefined ? undefined : at(error.line, error.message));
+    return this.toEntries(
+      rows,
+      error === undefined ? undefined : errorAtLine(error.line, error.message),
+    );
   }
 
   end(): Entries {
-    const rows: Row[] = [];
+    const rows: CsvRow[] = [];
     const error = this.rows.end(rows);
-    return this.entriesOf(rows, error === undefined ? undefined : at(error.line, error.message));
+    return this.toEntries(
+      rows,
+      error === undefined ? undefined : errorAtLine(error.line, error.message),
+    );
   }
 
   /** @param error - an error that follows these rows */
-  entriesOf(rows: readonly Row[], error: InputError | undefined): Entries {
+  toEntries(rows: readonly CsvRow[], error: InputError | undefined): Entries {
     const entries: Entry[] = [];
     for (const row of rows) {
       if (isComment(row) && row.cells.length === this.#columns.length) this.commentedRows++;
-      if (isPassedOver(row) || this.#isHeader(row)) continue;
+      if (isSkippedRow(row) || this.#isHeader(row)) continue;
       const value = this.#entryOf(row);
-      if (typeof value === 'string') return { entries, error: at(row.line, value) };
+      if (typeof value === 'string') return { entries, error: errorAtLine(row.line, value) };
       entries.push({ value, line: row.line, column: 1 });
     }
     return error === undefined ? { entries } : { entries, error };
   }
 
   /** Concatenated files repeat the header. */
-  #isHeader({ cells }: Row): boolean {
+  #isHeader({ cells }: CsvRow): boolean {
     const { cells: names } = this.#header;
     return (
       cells[0]?.text === names[0]?.text &&
@@ -210,9 +226,10 @@ class Table {
   }
 
   /** Returns the entry, or an error message. */
-  #entryOf(row: Row): { readonly [name: string]: Json } | string {
+  #entryOf(row: CsvRow): { readonly [name: string]: Json } | string {
     const columns = this.#columns;
-    const cells = row.cells.length > columns.length ? fitted(row.cells, columns.length) : row.cells;
+    const cells =
+      row.cells.length > columns.length ? repairExtraCells(row.cells, columns.length) : row.cells;
     if (cells.length !== columns.length && !this.#canEnd(cells.length)) {
       return `the row has ${row.cells.length} fields, expected ${columns.length} as in the first row`;
     }
@@ -220,7 +237,7 @@ class Table {
     for (let i = 0; i < cells.length; i++) {
       const name = columns[i];
       if (name === undefined) continue;
-      const its = this.#valueOf(name, cells[i] as Cell);
+      const its = this.#valueOf(name, cells[i] as CsvCell);
       if (its !== undefined) value[name] = its;
     }
     return value;
@@ -230,17 +247,19 @@ class Table {
   #canEnd(length: number): boolean {
     return this.#columns
       .slice(length)
-      .every((name) => name === undefined || !NEEDED.includes(name));
+      .every((name) => name === undefined || !REQUIRED_FIELDS.includes(name));
   }
 
-  #valueOf(name: FieldName, { text, isQuoted }: Cell): Json | undefined {
-    if (INSTANTS.includes(name)) {
-      return nameOfCell(text) === undefined ? undefined : plainNumber(text.trim(), this.#decimal);
+  #valueOf(name: FieldName, { text, isQuoted }: CsvCell): Json | undefined {
+    if (TIME_FIELDS.includes(name)) {
+      return parseCellName(text) === undefined
+        ? undefined
+        : normalizeNumber(text.trim(), this.#decimal);
     }
-    if (!VALUES.includes(name)) return nameOfCell(text);
+    if (!VALUE_FIELDS.includes(name)) return parseCellName(text);
     const isAnswer = name === 'value' || name === 'output';
     if (text === '' && isQuoted && isAnswer) return null;
-    const value = valueOfCell(text, this.#decimal);
+    const value = parseCellValue(text, this.#decimal);
     if (isQuoted && typeof value === 'string' && !this.#areAllQuoted) {
       return value === text.trim() ? text : value;
     }
@@ -248,12 +267,20 @@ class Table {
   }
 }
 
-const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'value', 'start', 'end', 'time'];
+const REQUIRED_FIELDS: readonly FieldName[] = [
+  'process',
+  'type',
+  'f',
+  'value',
+  'start',
+  'end',
+  'time',
+];
 
 /** Tries to repair a row with extra cells: drops empty ones or rejoins an unquoted list. */
-function fitted(cells: readonly Cell[], count: number): readonly Cell[] {
+function repairExtraCells(cells: readonly CsvCell[], count: number): readonly CsvCell[] {
   if (cells.slice(count).every(({ text }) => text.trim() === '')) return cells.slice(0, count);
-  const joined: Cell[] = [];
+  const joined: CsvCell[] = [];
   let depth = 0;
   for (const cell of cells) {
     const last = depth > 0 ? joined.pop() : undefined;
@@ -267,10 +294,10 @@ function fitted(cells: readonly Cell[], count: number): readonly Cell[] {
   return joined.length === count ? joined : cells;
 }
 
-function lineOf(rows: readonly Row[], text: string): number | undefined {
+function lineOf(rows: readonly CsvRow[], text: string): number | undefined {
   return rows.find(({ cells }) => cells.some((cell) => cell.text.trim() === text))?.line;
 }
 
-function at(line: number, message: string): InputError {
+function errorAtLine(line: number, message: string): InputError {
   return { line, column: 1, message };
 }

@@ -22,7 +22,7 @@ export class RowCells {
     const byte = separator.charCodeAt(0);
     this.#separator = byte;
     this.#count = count;
-    this.#isPlain = IN_QUOTES.slice();
+    this.#isPlain = IS_ALLOWED_IN_QUOTES.slice();
     this.#isPlain[byte] = 0;
     this.begins = new Int32Array(count);
     this.ends = new Int32Array(count);
@@ -39,7 +39,7 @@ export class RowCells {
       if (i === 0 && bytes[at] === HASH) return UNKNOWN;
       if (bytes[at] === QUOTE) {
         const begin = ++at;
-        while (IN_QUOTES[bytes[at] as number] === 1) at++;
+        while (IS_ALLOWED_IN_QUOTES[bytes[at] as number] === 1) at++;
         // Spaces inside quotes may be significant.
         if (bytes[at] !== QUOTE || bytes[begin] === SPACE || bytes[at - 1] === SPACE)
           return UNKNOWN;
@@ -60,6 +60,6 @@ export class RowCells {
   }
 }
 
-const IN_QUOTES = Uint8Array.from({ length: 256 }, (_, byte) =>
+const IS_ALLOWED_IN_QUOTES = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte >= SPACE && byte <= TILDE && byte !== QUOTE ? 1 : 0,
 );

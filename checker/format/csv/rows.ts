@@ -1,13 +1,13 @@
 import { assertNever } from '../../assert.ts';
 import { LINE_BYTES_MAX } from '../json/jsonl.ts';
 
-export interface Cell {
+export interface CsvCell {
   readonly text: string;
   readonly isQuoted: boolean;
 }
 
-export interface Row {
-  readonly cells: readonly Cell[];
+export interface CsvRow {
+  readonly cells: readonly CsvCell[];
   /** The 1-based line on which the row starts. */
   readonly line: number;
 }
@@ -21,16 +21,16 @@ export interface RowError {
  * Splits chunks of text into rows of cells (RFC 4180, with any separator). It also allows spaces
  * around quoted cells, and quotes inside an unquoted list or object.
  */
-export class Rows {
+export class RowSplitter {
   readonly #separator: string;
   readonly #special: RegExp;
-  #row: Cell[] = [];
+  #row: CsvCell[] = [];
   /** The text of the current cell so far. */
   #cell = '';
   #length = 0;
-  #place: 'begin' | 'plain' | 'quoted' | 'after-quote' | 'after-cell' = 'begin';
+  #state: 'begin' | 'plain' | 'quoted' | 'after-quote' | 'after-cell' = 'begin';
   /** Whether the last character was a carriage return, which a line feed may follow. */
-  #isReturned = false;
+  #isAfterCarriageReturn = false;
   #line: number;
   #rowLine: number;
 
@@ -42,9 +42,12 @@ export class Rows {
     this.#rowLine = line;
   }
 
-  get isBetween(): boolean {
+  get isBetweenRows(): boolean {
     return (
-      !this.#isReturned && this.#place === 'begin' && this.#row.length === 0 && this.#cell === ''
+      !this.#isAfterCarriageReturn &&
+      this.#state === 'begin' &&
+      this.#row.length === 0 &&
+      this.#cell === ''
     );
   }
 
@@ -53,9 +56,10 @@ export class Rows {
   }
 
   /** Appends the completed rows to `rows`. Returns the first error, which is final. */
-  push(text: string, rows: Row[]): RowError | undefined {
+  push(text: string, rows: CsvRow[]): RowError | undefined {
     for (let at = 0; at < text.length;) {
-      const next = this.#place === 'quoted' ? this.#quoted(text, at) : this.#plain(text, at, rows);
+      const next =
+        this.#state === 'quoted' ? this.#quoted(text, at) : this.#unquoted(text, at, rows);
       if (typeof next !== 'number') return next;
       at = next;
     }
@@ -65,28 +69,28 @@ export class Rows {
     );
   }
 
-  end(rows: Row[]): RowError | undefined {
-    if (this.#place === 'quoted') return this.#error('unterminated quoted field');
-    return this.isBetween ? undefined : this.push('\n', rows);
+  end(rows: CsvRow[]): RowError | undefined {
+    if (this.#state === 'quoted') return this.#error('unterminated quoted field');
+    return this.isBetweenRows ? undefined : this.push('\n', rows);
   }
 
   /** Consumes quoted text and returns the next offset. */
   #quoted(text: string, at: number): number {
     const quote = text.indexOf('"', at);
     const end = quote < 0 ? text.length : quote;
-    const piece = text.slice(at, end);
-    for (let i = piece.indexOf('\n'); i >= 0; i = piece.indexOf('\n', i + 1)) this.#line++;
-    this.#add(piece);
+    const chunk = text.slice(at, end);
+    for (let i = chunk.indexOf('\n'); i >= 0; i = chunk.indexOf('\n', i + 1)) this.#line++;
+    this.#add(chunk);
     if (quote < 0) return end;
-    this.#place = 'after-quote';
+    this.#state = 'after-quote';
     return quote + 1;
   }
 
-  #plain(text: string, at: number, rows: Row[]): number | RowError {
+  #unquoted(text: string, at: number, rows: CsvRow[]): number | RowError {
     const character = text[at] ?? '';
-    if (this.#isReturned) {
+    if (this.#isAfterCarriageReturn) {
       // Classic Mac OS ends lines with a carriage return alone.
-      this.#isReturned = false;
+      this.#isAfterCarriageReturn = false;
       this.#endRow(rows);
       return character === '\n' ? at + 1 : at;
     }
@@ -100,35 +104,35 @@ export class Rows {
       return at + 1;
     }
     if (character === '\r') {
-      this.#isReturned = true;
+      this.#isAfterCarriageReturn = true;
       return at + 1;
     }
-    if (character === ' ' && this.#place !== 'plain') {
-      if (this.#place === 'begin') this.#add(' ');
-      else this.#place = 'after-cell';
+    if (character === ' ' && this.#state !== 'plain') {
+      if (this.#state === 'begin') this.#add(' ');
+      else this.#state = 'after-cell';
       return at + 1;
     }
-    if (this.#place === 'after-quote' || this.#place === 'after-cell') {
+    if (this.#state === 'after-quote' || this.#state === 'after-cell') {
       return this.#error('unexpected text after a quoted field');
     }
     this.#special.lastIndex = at + 1;
     const end = this.#special.exec(text)?.index ?? text.length;
     this.#add(text.slice(at, end));
-    this.#place = 'plain';
+    this.#state = 'plain';
     return end;
   }
 
   #quote(at: number): number | RowError {
-    switch (this.#place) {
+    switch (this.#state) {
       case 'begin':
         // Spaces before the opening quote are not part of the cell.
         this.#cell = '';
-        this.#place = 'quoted';
+        this.#state = 'quoted';
         return at + 1;
       case 'after-quote':
         // A doubled quote is an escaped quote.
         this.#add('"');
-        this.#place = 'quoted';
+        this.#state = 'quoted';
         return at + 1;
       case 'plain':
         // An unquoted list or object may contain quotes.
@@ -141,23 +145,23 @@ export class Rows {
       case 'after-cell':
         return this.#error('unexpected text after a quoted field');
       default:
-        return assertNever(this.#place);
+        return assertNever(this.#state);
     }
   }
 
-  #add(piece: string): void {
-    this.#cell += piece;
-    this.#length += piece.length;
+  #add(chunk: string): void {
+    this.#cell += chunk;
+    this.#length += chunk.length;
   }
 
   #endCell(): void {
-    this.#row.push({ text: this.#cell, isQuoted: this.#place.startsWith('after') });
+    this.#row.push({ text: this.#cell, isQuoted: this.#state.startsWith('after') });
     this.#cell = '';
     this.#length++;
-    this.#place = 'begin';
+    this.#state = 'begin';
   }
 
-  #endRow(rows: Row[]): void {
+  #endRow(rows: CsvRow[]): void {
     this.#endCell();
     rows.push({ cells: this.#row, line: this.#rowLine });
     this.#row = [];

@@ -5,20 +5,26 @@ import { ColumnPairing } from '../../history/column-pairing.ts';
 import type { Operation } from '../../history/history.ts';
 import { Table, type Columns } from '../../history/table.ts';
 import { mulberry32 } from '../../testing/generate.ts';
-import { runs } from '../../testing/runs.ts';
-import { finished, told, type ColumnReader, type ColumnResult } from '../column-result.ts';
+import { scaleRuns } from '../../testing/runs.ts';
+import {
+  finishColumns,
+  toColumnError,
+  type ColumnReader,
+  type ColumnResult,
+} from '../column-result.ts';
 import { completionsOf } from '../completions.ts';
 import { openHistory, type ReadOptions } from '../formats.ts';
-import { TableColumns } from './table-columns.ts';
+import { CsvColumnReader } from './table-columns.ts';
 
 /** Returns a reader without the fast path. */
-function general(options: ReadOptions): ColumnReader {
+function openGeneralReader(options: ReadOptions): ColumnReader {
   const completions = completionsOf('csv', options);
   const pairing = new ColumnPairing(false, 0, completions);
   const reader = openHistory('csv', options, pairing);
   return {
-    push: (chunk) => told(reader.push(chunk)),
-    finish: (isWhole) => finished(reader, pairing, { isWhole, completions, order: options.order }),
+    push: (chunk) => toColumnError(reader.push(chunk)),
+    finish: (isWhole) =>
+      finishColumns(reader, pairing, { isWhole, completions, order: options.order }),
   };
 }
 
@@ -29,10 +35,10 @@ function read(reader: ColumnReader, text: string, size: number): object {
     const error = reader.push(bytes.subarray(at, at + size));
     if (error !== undefined) return { error };
   }
-  return plain(reader.finish());
+  return toComparable(reader.finish());
 }
 
-function plain(result: ColumnResult): object {
+function toComparable(result: ColumnResult): object {
   if (!result.ok) return { error: result.error };
   const { columns, lines, ...rest } = result.history;
   const { refused, functions, processNames, furtherProcesses } = columns;
@@ -58,7 +64,7 @@ type Random = () => number;
 type Cells = Readonly<Record<string, string>>;
 
 /** Unusual cell values that need the general reader, by column. */
-const ODD: Readonly<Record<string, readonly string[]>> = {
+const UNUSUAL_CELLS: Readonly<Record<string, readonly string[]>> = {
   process: ['', '1.0', '-1', '007', 'ä', 'nemesis', '"a"', '" a"', 'null', '#1', '2147483647'],
   type: ['invoke', '', 'error', 'Done', '"ok"', 'timeout'],
   f: ['', 'frobnicate', '"write"', 'Compare and set', 'null'],
@@ -78,9 +84,9 @@ const ODD: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Replaces the given share of cells with unusual values. */
-function withOdd(random: Random, cells: Cells, share: number): Cells {
+function injectUnusualCells(random: Random, cells: Cells, share: number): Cells {
   const changed = Object.entries(cells).map(([column, cell]) => {
-    const odd = ODD[['start', 'end'].includes(column) ? 'time' : column] ?? [];
+    const odd = UNUSUAL_CELLS[['start', 'end'].includes(column) ? 'time' : column] ?? [];
     if (random() < share && odd.length > 0) return [column, pick(random, odd)];
     return [column, random() < 0.05 ? ` ${cell} ` : cell];
   });
@@ -127,12 +133,12 @@ function compare(tableOf: (random: Random, odd: number) => string): void {
       const options = pick(random, OPTIONS);
       const text = tableOf(random, pick(random, [0, 0.005, 0.02]));
       const size = pick(random, [100, 4096, 1 << 20]);
-      const expected = read(general(options), text, size);
-      expect(read(new TableColumns(options, {}), text, size)).toEqual(expected);
+      const expected = read(openGeneralReader(options), text, size);
+      expect(read(new CsvColumnReader(options, {}), text, size)).toEqual(expected);
       if ('error' in expected) seen.errors++;
       else seen.histories++;
     }),
-    { numRuns: runs(1500) },
+    { numRuns: scaleRuns(1500) },
   );
   expect(seen.histories).toBeGreaterThan(seen.errors / 4);
   expect(seen.errors).toBeGreaterThan(0);
@@ -153,7 +159,7 @@ test('the CSV fast path matches the general reader on rows with start and end', 
     const fraction = pick(random, ['', '', '.25', '.123456789']);
     const rows = Array.from({ length: 30 }, (_, i) => {
       const start = 100_000_000 + 10 * i + Math.floor(random() * 40);
-      return withOdd(
+      return injectUnusualCells(
         random,
         {
           process: pick(random, PROCESSES),
@@ -183,20 +189,21 @@ test('the CSV fast path matches the general reader on rows of single events', ()
     const pending = new Map<string, Cells>();
     const rows = Array.from({ length: 60 }, (_, i) => {
       const process = pick(random, PROCESSES);
-      const begun = pending.get(process);
-      const event = begun ?? {
+      const invocation = pending.get(process);
+      const event = invocation ?? {
         process,
         f: pick(random, FUNCTIONS),
         key: pick(random, ['k1', 'k2', '3']),
         node: 'n1',
       };
-      if (begun === undefined) pending.set(process, event);
+      if (invocation === undefined) pending.set(process, event);
       else pending.delete(process);
-      return withOdd(
+      return injectUnusualCells(
         random,
         {
           ...event,
-          type: begun === undefined ? 'invoke' : pick(random, ['ok', 'ok', 'ok', 'fail', 'info']),
+          type:
+            invocation === undefined ? 'invoke' : pick(random, ['ok', 'ok', 'ok', 'fail', 'info']),
           value: valueFor(random),
           time: String(1000 + 7 * i),
           input: '',

@@ -1,34 +1,34 @@
 import { ColumnPairing } from '../../history/column-pairing.ts';
 import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
-import { openTable, type OpenTable, type ReadOptions } from '../formats.ts';
+import { openTable, type CsvPipeline, type ReadOptions } from '../formats.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
-import { PlainLines } from '../plain-lines.ts';
-import { PlainRows } from './plain-rows.ts';
+import { FastPathLines } from '../fast-path-lines.ts';
+import { FastPathRows } from './fast-path-rows.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
 /**
  * Reads CSV into columns. Simple rows are converted from bytes to numbers without intermediate
  * strings or objects. All other rows, including invalid ones, go to the general reader.
  */
-export class TableColumns implements ColumnReader {
+export class CsvColumnReader implements ColumnReader {
   readonly #completions: Completions | undefined;
   readonly #pairing: ColumnPairing;
-  readonly #parts: OpenTable;
+  readonly #pipeline: CsvPipeline;
   readonly #options: ReadOptions;
-  readonly #lines: PlainLines;
+  readonly #lines: FastPathLines;
   /** Created once the header has been read. */
-  #rows: PlainRows | undefined;
+  #rows: FastPathRows | undefined;
   /** False if all rows need the general reader. */
-  #isPlain: boolean | undefined;
+  #canUseFastPath: boolean | undefined;
 
   /** @param options - must not set an initial value */
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
     this.#options = options;
     this.#completions = completionsOf('csv', options);
     this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
-    this.#parts = openTable(options, this.#pairing, isShared);
-    this.#lines = new PlainLines(this.#parts.reader, (bytes, at) => this.#row(bytes, at));
+    this.#pipeline = openTable(options, this.#pairing, isShared);
+    this.#lines = new FastPathLines(this.#pipeline.reader, (bytes, at) => this.#row(bytes, at));
   }
 
   push(chunk: Uint8Array): ColumnError | undefined {
@@ -41,15 +41,15 @@ export class TableColumns implements ColumnReader {
   }
 
   #row(bytes: Uint8Array, at: number): number {
-    const { layout } = this.#parts.table;
+    const { layout } = this.#pipeline.table;
     if (layout === undefined) return UNKNOWN;
-    const { operations } = this.#parts;
-    this.#isPlain ??=
+    const { operations } = this.#pipeline;
+    this.#canUseFastPath ??=
       operations.hasPlainValues && !operations.mayIgnoreFields && !operations.shape.isTransactional;
-    if (!this.#isPlain) return UNKNOWN;
-    this.#rows ??= new PlainRows(
+    if (!this.#canUseFastPath) return UNKNOWN;
+    this.#rows ??= new FastPathRows(
       layout,
-      this.#parts,
+      this.#pipeline,
       this.#pairing,
       this.#options.nil !== 'unknown',
     );

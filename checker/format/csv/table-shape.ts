@@ -1,12 +1,12 @@
-import { decimalSignOf, type DecimalSign, type FoundSign } from './cells.ts';
+import { detectDecimalSeparator, type DecimalSign, type DetectedSeparator } from './cells.ts';
 import { FieldNames, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
-import { Rows, type Cell, type Row } from './rows.ts';
+import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
 
 /** The separator and header of a CSV file. */
 export interface TableShape {
   readonly separator: string;
-  readonly header: Row;
+  readonly header: CsvRow;
   /** The number of rows above the header that are neither comments nor empty. */
   readonly titles: number;
 }
@@ -23,12 +23,12 @@ const SEPARATOR_LINE = /^\s*"?sep=(.)"?\s*$/i;
 /** Finds the separator and the header: the row with `f` and the most other known fields. */
 export function findTable(head: string, mapping?: Mapping): TableShape | undefined {
   let best: (TableShape & { readonly fields: number }) | undefined;
-  for (const separator of separatorsOf(head)) {
-    const rows = rowsOf(head, separator);
+  for (const separator of candidateSeparators(head)) {
+    const rows = parseHeadRows(head, separator);
     for (const [i, header] of rows.entries()) {
-      const fields = fieldsNamed(header, rows.slice(i + 1), new FieldNames(mapping));
+      const fields = countKnownFields(header, rows.slice(i + 1), new FieldNames(mapping));
       if (fields < 2 || fields <= (best?.fields ?? 0)) continue;
-      const titles = rows.slice(0, i).filter((row) => !isPassedOver(row)).length;
+      const titles = rows.slice(0, i).filter((row) => !isSkippedRow(row)).length;
       best = { separator, header, titles, fields };
     }
   }
@@ -37,8 +37,8 @@ export function findTable(head: string, mapping?: Mapping): TableShape | undefin
 
 /** Finds a table by its structure alone, even if no column is recognized. */
 export function looksLikeTable(head: string): TableShape | undefined {
-  for (const separator of separatorsOf(head)) {
-    const [header, second] = rowsOf(head, separator).filter((row) => !isPassedOver(row));
+  for (const separator of candidateSeparators(head)) {
+    const [header, second] = parseHeadRows(head, separator).filter((row) => !isSkippedRow(row));
     const width = header?.cells.length ?? 0;
     if (header === undefined || width < 2 || /["{[(]/.test(header.cells[0]?.text ?? '')) continue;
     if (second === undefined || second.cells.length === width)
@@ -48,27 +48,27 @@ export function looksLikeTable(head: string): TableShape | undefined {
 }
 
 /** A quoted first cell may start with `#`. */
-export function isComment({ cells: [first] }: Pick<Row, 'cells'>): boolean {
+export function isComment({ cells: [first] }: Pick<CsvRow, 'cells'>): boolean {
   return first?.isQuoted === false && /^\s*#/.test(first.text);
 }
 
 /** Whether a row is empty, a comment, a ruler, a row count or a `sep=` directive. */
-export function isPassedOver({ cells }: Row): boolean {
+export function isSkippedRow({ cells }: CsvRow): boolean {
   const [first] = cells;
   if (isComment({ cells })) return true;
   if (cells.length <= 2 && SEPARATOR_LINE.test(`${first?.text}${cells.length === 2 ? ',' : ''}`))
     return true;
   if (cells.length === 1 && ROW_COUNT.test(first?.text ?? '')) return true;
-  return cells.every(({ text }) => text.trim() === '') || isRule(cells);
+  return cells.every(({ text }) => text.trim() === '') || isRuler(cells);
 }
 
 /** Detects the decimal separator from the time and value columns. */
-export function signOf(
-  rows: readonly Row[],
+export function detectTableDecimal(
+  rows: readonly CsvRow[],
   columns: readonly (FieldName | undefined)[],
   separator: string,
-): FoundSign {
-  const usual: DecimalSign = separator === ',' ? '.' : ',';
+): DetectedSeparator {
+  const defaultSign: DecimalSign = separator === ',' ? '.' : ',';
   const cellsOf = (names: readonly FieldName[]): readonly string[] =>
     rows.flatMap(({ cells }) =>
       cells.flatMap(({ text }, i) => {
@@ -76,26 +76,26 @@ export function signOf(
         return name !== undefined && names.includes(name) ? [text] : [];
       }),
     );
-  const found = decimalSignOf(cellsOf(['start', 'end', 'time']), usual);
-  if ('ambiguous' in found || found.sign !== usual) return found;
-  const ofValues = decimalSignOf(cellsOf(['value', 'input', 'output']), usual);
+  const found = detectDecimalSeparator(cellsOf(['start', 'end', 'time']), defaultSign);
+  if ('ambiguous' in found || found.sign !== defaultSign) return found;
+  const ofValues = detectDecimalSeparator(cellsOf(['value', 'input', 'output']), defaultSign);
   return 'ambiguous' in ofValues ? found : ofValues;
 }
 
 /** Whether a row is the ruler below the header of an ASCII or Markdown table. */
-function isRule(cells: readonly Cell[]): boolean {
-  const told = cells.filter(({ text }) => text.trim() !== '');
-  return told.every(({ text, isQuoted }) => !isQuoted && /^\s*:?-{2,}[-+]*:?\s*$/.test(text));
+function isRuler(cells: readonly CsvCell[]): boolean {
+  const declared = cells.filter(({ text }) => text.trim() !== '');
+  return declared.every(({ text, isQuoted }) => !isQuoted && /^\s*:?-{2,}[-+]*:?\s*$/.test(text));
 }
 
-function separatorsOf(head: string): readonly string[] {
-  const [, told] = SEPARATOR_LINE.exec(head.split('\n', 1)[0] ?? '') ?? [];
-  return told === undefined ? SEPARATORS : [told];
+function candidateSeparators(head: string): readonly string[] {
+  const [, declared] = SEPARATOR_LINE.exec(head.split('\n', 1)[0] ?? '') ?? [];
+  return declared === undefined ? SEPARATORS : [declared];
 }
 
-function rowsOf(head: string, separator: string): readonly Row[] {
-  const rows: Row[] = [];
-  const reader = new Rows(separator);
+function parseHeadRows(head: string, separator: string): readonly CsvRow[] {
+  const rows: CsvRow[] = [];
+  const reader = new RowSplitter(separator);
   const text = head.slice(0, HEAD_CHARACTERS);
   // The full parse reports later errors. The last line may be truncated.
   if (reader.push(text, rows) === undefined && text.length === head.length) reader.end(rows);
@@ -103,16 +103,16 @@ function rowsOf(head: string, separator: string): readonly Row[] {
 }
 
 /** Counts the known fields that a row names; 0 unless one of them is the function. */
-function fieldsNamed(header: Row, rows: readonly Row[], names: FieldNames): number {
-  if (isPassedOver(header) || header.cells.length < 2) return 0;
-  const columns = columnsOf(header, rows, names);
+function countKnownFields(header: CsvRow, rows: readonly CsvRow[], names: FieldNames): number {
+  if (isSkippedRow(header) || header.cells.length < 2) return 0;
+  const columns = identifyColumns(header, rows, names);
   return columns.includes('f') ? new Set(columns.filter((name) => name !== undefined)).size : 0;
 }
 
 /** Returns the canonical field of each column. */
-export function columnsOf(
-  header: Row,
-  rows: readonly Row[],
+export function identifyColumns(
+  header: CsvRow,
+  rows: readonly CsvRow[],
   names: FieldNames,
 ): readonly (FieldName | undefined)[] {
   const named = header.cells.map(({ text }, i) => ({

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../testing/runs.ts';
+import { scaleRuns } from '../../testing/runs.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 import { Table } from '../../history/table.ts';
 import type { HistoryEvent } from '../../history/history.ts';
@@ -9,9 +9,9 @@ import type { ReadOptions } from '../formats.ts';
 import { writeEdn, writeEdnLine } from './edn-writer.ts';
 
 /** Reads the bytes in chunks and returns the operations with their lines, or the error. */
-function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly number[]): unknown {
+function columnsOf(bytes: Uint8Array, options: ReadOptions, offsets: readonly number[]): unknown {
   const reader = openColumns('edn', options);
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
+  const ends = [...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   ends.sort((a, b) => a - b);
   for (const [i, end] of ends.entries()) {
     const error = reader.push(bytes.subarray(ends[i - 1] ?? 0, end));
@@ -49,7 +49,17 @@ test('the EDN fast path matches the general reader on valid and corrupted input'
         places: fc.array(fc.nat(), { maxLength: 4 }),
         damage: fc.array(fc.tuple(fc.nat(), fc.constantFrom(...DAMAGE)), { maxLength: 2 }),
       }),
-      ({ seed, model, isJepsen, isVector, nil, initial, isIndependent, places, damage }) => {
+      ({
+        seed,
+        model,
+        isJepsen,
+        isVector,
+        nil,
+        initial,
+        isIndependent,
+        places: offsets,
+        damage,
+      }) => {
         const events = simulateEvents({
           seed,
           model,
@@ -71,22 +81,22 @@ test('the EDN fast path matches the general reader on valid and corrupted input'
         const lines = whole.map(isJepsen ? jepsenLine : writeEdnLine);
         const text = isVector ? `[${lines.join(' ')}]` : lines.join('');
         const bytes = new TextEncoder().encode(text);
-        for (const [place, byte] of damage) bytes[place % bytes.length] = byte;
+        for (const [offset, byte] of damage) bytes[offset % bytes.length] = byte;
         const options = {
           ...(nil === undefined ? {} : { nil }),
           ...(initial === undefined ? {} : { initial }),
           isIndependent: isTuple,
         };
-        const read = columnsOf(bytes, options, places);
+        const read = columnsOf(bytes, options, offsets);
         // An empty mapping disables the fast path.
         expect(read).toEqual(columnsOf(bytes, { ...options, mapping: {} }, []));
         if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
         else errors++;
       },
     ),
-    { numRuns: runs(3000) },
+    { numRuns: scaleRuns(3000) },
   );
-  expect(Math.min(errors, histories)).toBeGreaterThan(runs(300));
+  expect(Math.min(errors, histories)).toBeGreaterThan(scaleRuns(300));
 });
 
 test('the EDN fast path reports operations that lack a key when others have one', () => {
@@ -126,9 +136,9 @@ test('the EDN fast path matches the general reader on similar keys and reused pr
       expect(read).toEqual(columnsOf(bytes, { isIndependent, mapping: {} }, []));
       if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
     }),
-    { numRuns: runs(1000) },
+    { numRuns: scaleRuns(1000) },
   );
-  expect(histories).toBeGreaterThan(runs(900));
+  expect(histories).toBeGreaterThan(scaleRuns(900));
 });
 
 test('the number 7 and the string "7" are different keys', () => {

@@ -1,4 +1,4 @@
-import { ColumnPairing, FOLLOWS, type Step } from '../../history/column-pairing.ts';
+import { ColumnPairing, ACCEPTED, type PairingResult } from '../../history/column-pairing.ts';
 import { ABSENT } from '../../history/table.ts';
 import { NULL } from '../../history/values.ts';
 import { BracketReader } from '../bracket-reader.ts';
@@ -8,8 +8,8 @@ import { parseEdnOperation } from './edn-operation.ts';
 import type { EventOrder } from '../event-order.ts';
 import { HistoryReader } from '../history-reader.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
-import { Operations } from '../operations.ts';
-import { PlainLines } from '../plain-lines.ts';
+import { OperationInterpreter } from '../operations.ts';
+import { FastPathLines } from '../fast-path-lines.ts';
 import type { ReadOptions } from '../formats.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
@@ -29,7 +29,7 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
 /** Byte classes: 1 if allowed unescaped in a string, 2 if also allowed in a keyword. */
-const KIND = Uint8Array.from({ length: 256 }, (_, byte) => {
+const BYTE_CLASS = Uint8Array.from({ length: 256 }, (_, byte) => {
   if (byte < SPACE || byte > 0x7e || byte === QUOTE || byte === BACKSLASH) return 0;
   return /[\w.*+!?<>=/:-]/.test(String.fromCharCode(byte)) ? 2 : 1;
 });
@@ -50,17 +50,17 @@ const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
  * bytes to numbers without intermediate strings or objects. All other lines, including invalid
  * ones, go to the general reader.
  */
-export class EdnColumns implements ColumnReader {
+export class EdnColumnReader implements ColumnReader {
   readonly #completions: Completions | undefined;
   readonly #pairing: ColumnPairing;
   readonly #reader: HistoryReader;
-  readonly #operations: Operations;
+  readonly #operations: OperationInterpreter;
   readonly #isNilKnown: boolean;
   /** Whether an initial value must be written before the first operation on each key. */
   readonly #hasInitial: boolean;
   readonly #known = new Set<number>();
   readonly #order: EventOrder | undefined;
-  readonly #lines: PlainLines;
+  readonly #lines: FastPathLines;
   /** For each key id, whether the number (true) or the string (false) owns the unqualified name. */
   readonly #isNumber = new Map<number, boolean>();
   /** Whether the general reader has parsed a timestamp and so fixed their kind. */
@@ -70,13 +70,13 @@ export class EdnColumns implements ColumnReader {
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
     this.#completions = completionsOf('edn', options);
     this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
-    this.#operations = new Operations(
+    this.#operations = new OperationInterpreter(
       { nil: 'unknown', ...options },
       { fields: 'exact', isShared },
     );
     const entries = new BracketReader(parseEdnOperation);
     this.#reader = new HistoryReader(entries, this.#operations, this.#pairing);
-    this.#lines = new PlainLines(this.#reader, (bytes, at) =>
+    this.#lines = new FastPathLines(this.#reader, (bytes, at) =>
       this.#line(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : UNKNOWN,
     );
     this.#isNilKnown = options.nil === 'absent';
@@ -97,9 +97,9 @@ export class EdnColumns implements ColumnReader {
   #line(bytes: Uint8Array, start: number): boolean {
     const pairing = this.#pairing;
     const { processes, shape } = this.#operations;
-    let at = afterBlanks(bytes, start);
+    let at = skipWhitespace(bytes, start);
     if (bytes[at] !== OPEN_BRACE || processes.hasNames || shape.isTransactional) return false;
-    at = afterBlanks(bytes, at + 1);
+    at = skipWhitespace(bytes, at + 1);
     let seen = 0;
     let type = UNKNOWN;
     let process = 0;
@@ -113,28 +113,28 @@ export class EdnColumns implements ColumnReader {
     while (bytes[at] !== CLOSE_BRACE) {
       if (bytes[at] !== COLON) return false;
       const nameEnd = keywordEnd(bytes, at + 1);
-      const field = wordAt(FIELDS, bytes, at + 1, nameEnd);
+      const field = matchToken(FIELDS, bytes, at + 1, nameEnd);
       if (field === UNKNOWN || (seen & (1 << field)) !== 0) return false;
       seen |= 1 << field;
-      at = afterBlanks(bytes, nameEnd);
+      at = skipWhitespace(bytes, nameEnd);
       const begin = at;
       if (field === TYPE || field === F) {
         if (bytes[at] !== COLON) return false;
         at = keywordEnd(bytes, begin + 1);
-        if (field === TYPE) type = wordAt(TYPES, bytes, begin + 1, at);
+        if (field === TYPE) type = matchToken(TYPES, bytes, begin + 1, at);
         else {
-          isRead = wordAt(READS, bytes, begin + 1, at) !== UNKNOWN;
+          isRead = matchToken(READS, bytes, begin + 1, at) !== UNKNOWN;
           f = pairing.values.ascii(bytes, begin + 1, at);
         }
       } else if (field === VALUE && shape.isIndependent) {
         // The value is a pair whose key is a number, keyword or string.
         if (bytes[at] !== OPEN_BRACKET) return false;
-        const first = afterBlanks(bytes, at + 1);
+        const first = skipWhitespace(bytes, at + 1);
         key = this.#name(bytes, first);
         isNumberKey = isNumberAt(bytes, first);
-        if (key === NO_VALUE || KIND[bytes[this.#end] as number] === 2) return false;
-        value = this.#simple(bytes, afterBlanks(bytes, this.#end));
-        at = afterBlanks(bytes, this.#end);
+        if (key === NO_VALUE || BYTE_CLASS[bytes[this.#end] as number] === 2) return false;
+        value = this.#simple(bytes, skipWhitespace(bytes, this.#end));
+        at = skipWhitespace(bytes, this.#end);
         if (value === NO_VALUE || bytes[at++] !== CLOSE_BRACKET) return false;
       } else if (field === KEY) {
         if (shape.isIndependent) return false;
@@ -151,10 +151,10 @@ export class EdnColumns implements ColumnReader {
         else if (field === TIME) time = its;
         else if (field === INDEX) index = its;
       }
-      if (KIND[bytes[at] as number] === 2) return false;
-      at = afterBlanks(bytes, at);
+      if (BYTE_CLASS[bytes[at] as number] === 2) return false;
+      at = skipWhitespace(bytes, at);
     }
-    at = afterBlanks(bytes, at + 1);
+    at = skipWhitespace(bytes, at + 1);
     if (bytes[at] === RETURN) at++;
     const needed = (1 << TYPE) | (1 << PROCESS) | (1 << F);
     if (bytes[at] !== NEWLINE || (seen & needed) !== needed || process < 0 || time < 0)
@@ -203,7 +203,7 @@ export class EdnColumns implements ColumnReader {
     const pairing = this.#pairing;
     const f = pairing.functionNumber(operation.f);
     const isUnknown = type === OK && isRead && value === NULL && !this.#isNilKnown;
-    let step: Step;
+    let step: PairingResult;
     if (type === INVOKE) {
       // The argument of a read may reveal the shape of the history.
       if (isRead && value !== NULL) return false;
@@ -217,10 +217,10 @@ export class EdnColumns implements ColumnReader {
     } else {
       step = pairing.info(process, f, keyNumber, value);
     }
-    if (step !== FOLLOWS) return false;
+    if (step !== ACCEPTED) return false;
     if (type === INVOKE) this.#operations.count(keyNumber !== ABSENT);
     if (isUnknown) this.#operations.unknownReads++;
-    this.#operations.processes.seen(process);
+    this.#operations.processes.reserve(process);
     if (type === INFO) this.#operations.processes.retire(process);
     this.#reader.skipLine();
     return true;
@@ -238,7 +238,7 @@ export class EdnColumns implements ColumnReader {
 
   #text(bytes: Uint8Array, start: number): number {
     let at = start + 1;
-    while (KIND[bytes[at] as number] !== 0) at++;
+    while (BYTE_CLASS[bytes[at] as number] !== 0) at++;
     if (bytes[at] !== QUOTE) return NO_VALUE;
     this.#end = at + 1;
     return this.#pairing.values.ascii(bytes, start + 1, at);
@@ -269,7 +269,7 @@ export class EdnColumns implements ColumnReader {
     if (byte === LETTER_N) {
       this.#end = start + 3;
       const isNil = bytes[start + 1] === 0x69 && bytes[start + 2] === 0x6c;
-      return isNil && KIND[bytes[start + 3] as number] !== 2 ? NULL : NO_VALUE;
+      return isNil && BYTE_CLASS[bytes[start + 3] as number] !== 2 ? NULL : NO_VALUE;
     }
     const number = this.#integer(bytes, start);
     return number === NO_VALUE ? NO_VALUE : values.number(number);
@@ -278,16 +278,16 @@ export class EdnColumns implements ColumnReader {
   #array(bytes: Uint8Array, start: number): number {
     const { values } = this.#pairing;
     const array = values.beginArray();
-    let at = afterBlanks(bytes, start + 1);
+    let at = skipWhitespace(bytes, start + 1);
     while (bytes[at] !== CLOSE_BRACKET) {
       // Nested arrays and syntax errors go to the general parser.
       const element = bytes[at] === OPEN_BRACKET ? NO_VALUE : this.#simple(bytes, at);
-      if (element === NO_VALUE || KIND[bytes[this.#end] as number] === 2) {
+      if (element === NO_VALUE || BYTE_CLASS[bytes[this.#end] as number] === 2) {
         values.abandonArrays();
         return NO_VALUE;
       }
       values.element(element);
-      at = afterBlanks(bytes, this.#end);
+      at = skipWhitespace(bytes, this.#end);
     }
     this.#end = at + 1;
     return values.endArray(array);
@@ -303,7 +303,7 @@ function isNumberAt(bytes: Uint8Array, at: number): boolean {
 }
 
 /** In EDN, commas are whitespace. */
-function afterBlanks(bytes: Uint8Array, start: number): number {
+function skipWhitespace(bytes: Uint8Array, start: number): number {
   let at = start;
   while (bytes[at] === SPACE || bytes[at] === COMMA) at++;
   return at;
@@ -311,12 +311,12 @@ function afterBlanks(bytes: Uint8Array, start: number): number {
 
 function keywordEnd(bytes: Uint8Array, start: number): number {
   let at = start;
-  while (KIND[bytes[at] as number] === 2) at++;
+  while (BYTE_CLASS[bytes[at] as number] === 2) at++;
   return at;
 }
 
 /** Returns the index of the word that equals the byte range, or UNKNOWN. */
-function wordAt(
+function matchToken(
   words: readonly Uint8Array[],
   bytes: Uint8Array,
   start: number,

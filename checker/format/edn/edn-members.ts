@@ -12,7 +12,7 @@ export type KeyKind = (typeof KINDS)[number];
  * Builds a JSON object from an EDN map. If two keys have the same string form (`:a` and `"a"`), one
  * keeps its EDN spelling, regardless of their order.
  */
-export class Members {
+export class EdnMapBuilder {
   readonly value: Record<string, Json> = {};
   /** The kind of each non-keyword key, repeated once for each time the key was renamed. */
   #kinds: Map<string, string> | undefined;

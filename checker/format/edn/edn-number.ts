@@ -13,7 +13,7 @@ const RATIO = /^([+-]?\d+)\/(\d+)$/;
  * Parses a Clojure number, or returns undefined. A number that a double cannot represent becomes a
  * string of decimal digits or a ratio in lowest terms.
  */
-export function ednNumber(word: string): Json | undefined {
+export function parseEdnNumber(word: string): Json | undefined {
   if (SHORT_INTEGER.test(word)) return Number(word);
   if (DECIMAL_INTEGER.test(word)) return decimal(word);
   const [, sign, hex, octal, base, digits] = WITH_BASE.exec(word) ?? [];

@@ -1,7 +1,7 @@
 import type { Json } from '../../history/history.ts';
 import { canonicalJson } from '../../history/json.ts';
-import { Members, type KeyKind } from './edn-members.ts';
-import { ednNumber } from './edn-number.ts';
+import { EdnMapBuilder, type KeyKind } from './edn-members.ts';
+import { parseEdnNumber } from './edn-number.ts';
 import { EntryError } from '../entries.ts';
 import { DEPTH_MAX } from '../json/json-value.ts';
 
@@ -45,7 +45,7 @@ export function parseEdn(text: string): Json | undefined {
   const value = parser.next(0);
   const second = value === undefined ? undefined : parser.next(0);
   if (second !== undefined) throw new EntryError('unexpected second value', parser.at);
-  parser.mustBeOver();
+  parser.expectEnd();
   return value;
 }
 
@@ -66,7 +66,7 @@ class Parser {
     this.#text = text;
   }
 
-  mustBeOver(): void {
+  expectEnd(): void {
     const rest = this.#text[this.at];
     if (rest !== undefined) throw new EntryError(`unmatched "${rest}"`, this.at);
   }
@@ -74,11 +74,11 @@ class Parser {
   /** Returns the next value, or undefined at a closing bracket or the end of the text. */
   next(depth: number): Json | undefined {
     for (;;) {
-      this.#skipBlank();
+      this.#skipWhitespace();
       const first = this.#text[this.at];
       if (first === undefined || first === ')' || first === ']' || first === '}') return undefined;
       if (first !== '#' || this.#text[this.at + 1] !== '_') return this.#value(first, depth);
-      this.#mustNotBeDeeper(depth);
+      this.#checkDepth(depth);
       this.at += 2;
       this.#required(depth + 1, 'a value to discard after #_');
     }
@@ -91,7 +91,7 @@ class Parser {
   }
 
   #value(first: string, depth: number): Json {
-    this.#mustNotBeDeeper(depth);
+    this.#checkDepth(depth);
     switch (first) {
       case '{':
         return this.#map(depth, '');
@@ -112,12 +112,12 @@ class Parser {
     }
   }
 
-  #mustNotBeDeeper(depth: number): void {
+  #checkDepth(depth: number): void {
     if (depth <= DEPTH_MAX) return;
     throw new EntryError(`values are nested more than ${DEPTH_MAX} levels deep`, this.at);
   }
 
-  #skipBlank(): void {
+  #skipWhitespace(): void {
     for (;;) {
       const code = this.#text.charCodeAt(this.at);
       // These codes are space, comma, and tab through carriage return.
@@ -143,16 +143,16 @@ class Parser {
   /** @param namespace - the prefix for unqualified keyword and symbol keys, including the slash */
   #map(depth: number, namespace: string): Json {
     const begin = this.at++;
-    const members = new Members();
+    const members = new EdnMapBuilder();
     for (;;) {
-      this.#skipBlank();
+      this.#skipWhitespace();
       const keyBegin = this.at;
       const key = this.next(depth + 1);
       if (key === undefined) break;
       const keyEnd = this.at;
       const kind = this.#text[keyBegin] === ':' ? ':' : kindOf(this.#text.slice(keyBegin, keyEnd));
       let name = typeof key === 'string' ? key : canonicalJson(key);
-      if (namespace !== '' && (kind === ':' || kind === "'")) name = within(namespace, name);
+      if (namespace !== '' && (kind === ':' || kind === "'")) name = qualifyName(namespace, name);
       const value = this.#required(depth + 1, `a value for the key ${name}`);
       if (!members.add(name, kind, value)) {
         throw new EntryError(`duplicate map key ${name}`, keyEnd);
@@ -217,7 +217,7 @@ class Parser {
     // The first character may be a delimiter, such as a bracket.
     const first = String.fromCodePoint(this.#text.codePointAt(this.at) ?? 32);
     this.at += first.length;
-    const name = first + this.#word();
+    const name = first + this.#token();
     if (name === first) return first;
     if (/^u[\da-fA-F]{4}$/.test(name))
       return String.fromCharCode(Number.parseInt(name.slice(1), 16));
@@ -244,19 +244,19 @@ class Parser {
         return this.#withMetadata(depth);
       case '#':
         this.at++;
-        return this.#word();
+        return this.#token();
       case "'":
-        return `#${this.#word()}`;
+        return `#${this.#token()}`;
       default:
         return this.#tagged(begin, depth);
     }
   }
 
   #tagged(begin: number, depth: number): Json {
-    const tag = this.#word();
+    const tag = this.#token();
     if (tag === '') throw new EntryError('expected a tag after "#"', begin);
     if (tag.startsWith(':')) {
-      this.#skipBlank();
+      this.#skipWhitespace();
       if (this.#text[this.at] === '{') return this.#map(depth, `${tag.replace(/^:+/, '')}/`);
     }
     return this.#required(depth + 1, `a value after #${tag}`);
@@ -306,7 +306,7 @@ class Parser {
     return this.#required(depth + 1, `a value after ${quote}`);
   }
 
-  #word(): string {
+  #token(): string {
     const begin = this.at;
     for (;;) {
       const code = this.#text.charCodeAt(this.at);
@@ -319,7 +319,7 @@ class Parser {
 
   #atom(): Json {
     const begin = this.at;
-    const word = this.#word();
+    const word = this.#token();
     if (word === 'nil') return null;
     if (word === 'true') return true;
     if (word === 'false') return false;
@@ -330,7 +330,7 @@ class Parser {
     }
     const digit = first === 43 || first === 45 ? word.charCodeAt(1) : first;
     if (!(digit >= 48 && digit <= 57)) return word;
-    const number = ednNumber(word);
+    const number = parseEdnNumber(word);
     if (number === undefined) throw new EntryError(`invalid number ${word}`, begin);
     return number;
   }
@@ -345,7 +345,7 @@ function kindOf(source: string): KeyKind {
 }
 
 /** Qualifies a key with its map's namespace. The prefix `_/` opts out. */
-function within(namespace: string, name: string): string {
+function qualifyName(namespace: string, name: string): string {
   if (name.startsWith('_/')) return name.slice(2);
   return name.includes('/') ? name : namespace + name;
 }

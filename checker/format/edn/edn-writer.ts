@@ -7,10 +7,12 @@ const KEYWORD = /^[A-Za-z][\w.*+!?<>=-]*$/;
 /** Serializes a JSON value as EDN. Strings and object keys become EDN strings. */
 export function writeEdn(value: Json): string {
   if (value === null) return 'nil';
-  if (typeof value === 'string') return textOf(value);
+  if (typeof value === 'string') return writeString(value);
   if (typeof value !== 'object') return String(value);
   if (isArray(value)) return `[${value.map(writeEdn).join(' ')}]`;
-  const members = Object.entries(value).map(([name, its]) => `${textOf(name)} ${writeEdn(its)}`);
+  const members = Object.entries(value).map(
+    ([name, its]) => `${writeString(name)} ${writeEdn(its)}`,
+  );
   return `{${members.join(', ')}}`;
 }
 
@@ -26,8 +28,8 @@ export function writeEdnLine(event: HistoryEvent): string {
     ['time', String(time)],
     ['type', `:${applied === false ? 'fail' : type}`],
     ['process', typeof process === 'string' ? `:${process}` : String(process)],
-    ['f', keywordOf(f)],
-    ...(key === undefined ? [] : [['key', textOf(key)] as const]),
+    ['f', writeKeyword(f)],
+    ...(key === undefined ? [] : [['key', writeString(key)] as const]),
     ['value', writeEdn(value)],
     ...(applied === undefined ? [] : [['applied', String(applied)] as const]),
     ...Object.entries(rest).map(([name, its]) => [name, writeEdn(its as Json)] as const),
@@ -36,12 +38,12 @@ export function writeEdnLine(event: HistoryEvent): string {
 }
 
 /** Serializes a name as a keyword if possible, and otherwise as a string. */
-export function keywordOf(name: string): string {
-  return KEYWORD.test(name) ? `:${name}` : textOf(name);
+export function writeKeyword(name: string): string {
+  return KEYWORD.test(name) ? `:${name}` : writeString(name);
 }
 
 /** EDN strings use JSON's escapes, except for \b and \f. */
-function textOf(text: string): string {
+function writeString(text: string): string {
   return JSON.stringify(text).replaceAll(/\\[bf]/g, (escape) =>
     escape === '\\b' ? '\\u0008' : '\\u000c',
   );

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/history.ts';
 import { detectFormat } from '../formats.ts';
-import { readAs, type ReadAs } from '../testing/read-as.ts';
+import { readAs, type ReadResult } from '../testing/read-as.ts';
 
 const OPERATIONS = [
   '2\t:invoke\t:write\t17',
@@ -13,13 +13,13 @@ const BLUE = '\u001B[34m';
 const PLAIN = '\u001B[0;39m';
 
 /** Reads the text in its detected format. */
-function read(text: string): ReadAs {
+function read(text: string): ReadResult {
   const format = detectFormat(text);
   if (format === undefined) throw new Error('no format');
   return readAs(format, text);
 }
 
-function told(events: readonly HistoryEvent[]): unknown {
+function summarize(events: readonly HistoryEvent[]): unknown {
   return events.map(({ process, type, f, value }) => [process, type, f, value]);
 }
 
@@ -67,7 +67,7 @@ test.each<[string, (operation: string, i: number) => string]>([
   ]) {
     const { events, error, remarks } = read(all);
     expect({ error, remarks }).toEqual({ error: undefined, remarks: [] });
-    expect(told(events)).toEqual([
+    expect(summarize(events)).toEqual([
       [2, 'invoke', 'write', 17],
       [2, 'ok', 'write', 17],
       [5, 'invoke', 'read', null],

@@ -1,18 +1,18 @@
 import type { Json } from '../../history/history.ts';
 import { fieldsOf, textOf } from '../../history/json.ts';
 import { parseFirstEdn } from './edn-value.ts';
-import { EntryError, shown } from '../entries.ts';
+import { EntryError, formatValue } from '../entries.ts';
 
 const ESCAPE = '\u001B';
 /** Matches ANSI escape sequences. */
 const COLOURS = new RegExp(`${ESCAPE}\\[[\\d;]*[A-Za-z]`, 'g');
 /** Matches the process and type. Files separate them by tabs, pasted logs by any whitespace. */
-const BEGIN = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
+const PROCESS_AND_TYPE = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
 /** Matches an operation without a logger prefix. */
-const BARE = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
-const TEXTS = /"(?:[^"\\]|\\.)*"/g;
+const BARE_OPERATION = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
+const STRING_LITERALS = /"(?:[^"\\]|\\.)*"/g;
 /** Matches an operation anywhere in a line. */
-const WITHIN = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
+const EMBEDDED_OPERATION = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
 /**
  * Matches the name of the logger that prints operations. The layouts are ` %-5p %c - %m`
  * (log4j.properties, until 0.1.2), `%p [%d] %t - %c %m` (unilog, before a test starts), and
@@ -21,12 +21,12 @@ const WITHIN = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
  */
 const LOGGER = /\bjepsen\.(?:util|print)(?:\s+-|:)?\s+/;
 /** Matches a log message that is an operation, even a corrupted one. */
-const MEANT = /^(?:-?\d+|:nemesis)\s+\S|:(?:invoke|ok|fail|info)\s/;
+const OPERATION_MESSAGE = /^(?:-?\d+|:nemesis)\s+\S|:(?:invoke|ok|fail|info)\s/;
 /** Matches any Jepsen log message in any layout. */
 const ANY_LOGGER = /\bjepsen\.[\w.-]+(?:\s+-|:)\s|^\W*(?:INFO|WARN|ERROR)\b.*\sjepsen\.[\w.-]+\s/;
 /** Matches a line from a test that ran with `:logging-json?`. */
 const JSON_LINE = /^\s*\{.*"logger_name"\s*:\s*"jepsen\./;
-const INSTANT = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
+const LOG_TIMESTAMP = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
 
 type Operation = { readonly [name: string]: Json };
 
@@ -34,14 +34,14 @@ type Operation = { readonly [name: string]: Json };
  * Returns a parser for the lines of Jepsen's `history.txt`, as `prn-op` prints them: process, type,
  * function, value and an optional error, which may continue on the following lines.
  */
-export function historyTxtLines(): (line: string) => Json | undefined {
-  const logLine = jepsenLogLines();
+export function createHistoryTxtParser(): (line: string) => Json | undefined {
+  const logLine = createJepsenLogParser();
   let hasError = false;
   return (coloured) => {
-    const line = plain(coloured);
-    if (LOGGER.test(line) && !BARE.test(line)) return logLine(line);
+    const line = normalizeLine(coloured);
+    if (LOGGER.test(line) && !BARE_OPERATION.test(line)) return logLine(line);
     // A continuation line is indented or does not look like an operation.
-    const goesOn = !BARE.test(line) && (/^\s/.test(line) || !BEGIN.test(line));
+    const goesOn = !BARE_OPERATION.test(line) && (/^\s/.test(line) || !PROCESS_AND_TYPE.test(line));
     if (line.trim() === '' || (hasError && goesOn)) return undefined;
     const operation = parseOperation(line, 0);
     hasError = operation['error'] !== undefined;
@@ -53,18 +53,19 @@ export function historyTxtLines(): (line: string) => Json | undefined {
  * Returns a parser that extracts operations from Jepsen's log and skips all other lines. An
  * operation from an unexpected logger is an error, because its line may be corrupted.
  */
-export function jepsenLogLines(): (line: string) => Json | undefined {
+export function createJepsenLogParser(): (line: string) => Json | undefined {
   let latest = '';
   return (coloured) => {
-    const line = plain(coloured);
+    const line = normalizeLine(coloured);
     const logger = LOGGER.exec(line);
-    if (logger === null && !BARE.test(line)) {
-      if (!WITHIN.test(line)) return undefined;
+    if (logger === null && !BARE_OPERATION.test(line)) {
+      if (!EMBEDDED_OPERATION.test(line)) return undefined;
       throw new EntryError('expected this operation to be logged by "jepsen.util"', 0);
     }
-    const begin = logger === null || BARE.test(line) ? 0 : logger.index + logger[0].length;
-    if (!MEANT.test(line.slice(begin).trimStart())) return undefined;
-    const [, day, time, fraction] = INSTANT.exec(line.slice(0, begin)) ?? [];
+    const begin =
+      logger === null || BARE_OPERATION.test(line) ? 0 : logger.index + logger[0].length;
+    if (!OPERATION_MESSAGE.test(line.slice(begin).trimStart())) return undefined;
+    const [, day, time, fraction] = LOG_TIMESTAMP.exec(line.slice(0, begin)) ?? [];
     const instant = day === undefined ? '' : `${day}T${time}.${fraction}Z`;
     // Threads may log out of timestamp order. The line order is authoritative.
     if (instant > latest) latest = instant;
@@ -74,9 +75,9 @@ export function jepsenLogLines(): (line: string) => Json | undefined {
 }
 
 /** Whether a line comes from Jepsen's log. */
-export function isLogged(line: string): boolean {
-  const text = plain(line);
-  return ANY_LOGGER.test(text) || LOGGER.test(text) || BARE.test(text);
+export function isJepsenLogLine(line: string): boolean {
+  const text = normalizeLine(line);
+  return ANY_LOGGER.test(text) || LOGGER.test(text) || BARE_OPERATION.test(text);
 }
 
 /** Whether a text contains lines of Jepsen's JSON log. */
@@ -85,7 +86,7 @@ export function isJsonLog(head: string): boolean {
 }
 
 /** Strips colours from a log line, or converts a JSON log line to text. */
-function plain(line: string): string {
+function normalizeLine(line: string): string {
   if (!JSON_LINE.test(line)) return line.includes(ESCAPE) ? line.replaceAll(COLOURS, '') : line;
   try {
     const fields = fieldsOf(JSON.parse(line) as Json);
@@ -101,22 +102,25 @@ function plain(line: string): string {
 
 function parseOperation(line: string, begin: number): Operation {
   const text = line.slice(begin);
-  const [before, who = '', type = ''] = BEGIN.exec(text) ?? [];
+  const [before, who = '', type = ''] = PROCESS_AND_TYPE.exec(text) ?? [];
   if (before === undefined) {
     throw new EntryError(
-      `${shown(text)} is not an operation, expected PROCESS :TYPE :F VALUE`,
+      `${formatValue(text)} is not an operation, expected PROCESS :TYPE :F VALUE`,
       begin,
     );
   }
   const process = /^-?\d+$/.test(who) ? Number(who) : who.slice(1);
-  const f = valueOf(text, before.length, begin);
+  const f = parseValueAt(text, before.length, begin);
   // A failed or indeterminate operation may print free text, over several lines, instead of a
   // value.
   const isNeeded = process !== 'nemesis' && (type === 'invoke' || type === 'ok');
-  const value = isNeeded ? valueOf(text, f.end, begin) : anyValueOf(text, f.end);
+  const value = isNeeded ? parseValueAt(text, f.end, begin) : tryParseValueAt(text, f.end);
   const error = text.slice(value.end).trim();
   const rest = text.slice(f.end);
-  if (WITHIN.test(rest) && WITHIN.test(rest.replaceAll(TEXTS, '""'))) {
+  if (
+    EMBEDDED_OPERATION.test(rest) &&
+    EMBEDDED_OPERATION.test(rest.replaceAll(STRING_LITERALS, '""'))
+  ) {
     throw new EntryError('unexpected second operation in the line', begin + f.end);
   }
   return {
@@ -128,13 +132,13 @@ function parseOperation(line: string, begin: number): Operation {
   };
 }
 
-interface Found {
+interface ParsedValue {
   readonly value: Json;
   readonly end: number;
 }
 
 /** Parses the value at offset `at` of `text`, which starts at offset `begin` of its line. */
-function valueOf(text: string, at: number, begin: number): Found {
+function parseValueAt(text: string, at: number, begin: number): ParsedValue {
   const rest = text.slice(at);
   const blank = rest.length - rest.trimStart().length;
   try {
@@ -147,9 +151,9 @@ function valueOf(text: string, at: number, begin: number): Found {
   throw new EntryError('expected a value (nil for none)', begin + at + blank);
 }
 
-function anyValueOf(text: string, at: number): Found {
+function tryParseValueAt(text: string, at: number): ParsedValue {
   try {
-    return valueOf(text, at, 0);
+    return parseValueAt(text, at, 0);
   } catch (error) {
     if (!(error instanceof EntryError)) throw error;
     return { value: null, end: at };

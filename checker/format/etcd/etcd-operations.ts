@@ -1,22 +1,22 @@
 import type { Json } from '../../history/history.ts';
 import { fieldsOf, type Fields } from '../../history/json.ts';
-import { shown, type Entry } from '../entries.ts';
+import { formatValue, type Entry } from '../entries.ts';
 import {
-  answerOf,
-  isOfThePast,
-  isThere,
-  requestOf,
-  toldRevision,
+  parseResponse,
+  isHistoricalRead,
+  isPresent,
+  parseRequest,
+  revisionField,
   type EtcdRequest,
 } from './etcd-requests.ts';
-import { Instants } from '../instants.ts';
+import { TimestampParser } from '../timestamps.ts';
 import type { Emit, Interpreter } from '../interpreter.ts';
 import { emitIntervals, type Interval } from '../intervals.ts';
 
 /** The largest int64 as a double, which marks an unknown end time. */
 const NEVER = 2 ** 63;
 /** The revision that the first write to an empty store creates. */
-const FIRST_WRITTEN = 2;
+const FIRST_WRITE_REVISION = 2;
 
 /**
  * Converts the `operations.json` files of etcd's robustness tests to operations of the `etcd`
@@ -31,24 +31,24 @@ const FIRST_WRITTEN = 2;
  */
 export class EtcdOperations implements Interpreter {
   readonly #intervals: Interval<number>[] = [];
-  readonly #instants = new Instants();
+  readonly #instants = new TimestampParser();
   #last = -Infinity;
   #lowest = Infinity;
-  #past = 0;
-  #leftOut = 0;
+  #historicalReads = 0;
+  #skipped = 0;
 
   get remarks(): readonly string[] {
     const remarks: string[] = [];
-    if (this.#leftOut > 0) {
-      remarks.push(`compactions and defragmentations are not checked (${this.#leftOut})`);
+    if (this.#skipped > 0) {
+      remarks.push(`compactions and defragmentations are not checked (${this.#skipped})`);
     }
-    if (this.#past > 0) {
+    if (this.#historicalReads > 0) {
       remarks.push(
         'reads of old revisions are checked only for the current revision that they report, ' +
-          `not for their results (${this.#past})`,
+          `not for their results (${this.#historicalReads})`,
       );
     }
-    if (this.#lowest > FIRST_WRITTEN && this.#lowest < Infinity) {
+    if (this.#lowest > FIRST_WRITE_REVISION && this.#lowest < Infinity) {
       remarks.push(
         `no response has a revision below ${this.#lowest}, but the store is assumed to start empty`,
       );
@@ -60,12 +60,12 @@ export class EtcdOperations implements Interpreter {
     const { ClientId: client, Input: input, Output: output, Call: call, Return } = fieldsOf(value);
     const [start, end] = [call, Return].map((time) => this.#instants.of(time)?.whole);
     if (typeof client !== 'number' || start === undefined || end === undefined) {
-      return `${shown(value)} is not an operation, expected ClientId, Input, Call, Output and Return`;
+      return `${formatValue(value)} is not an operation, expected ClientId, Input, Call, Output and Return`;
     }
-    const request = requestOf(fieldsOf(input));
+    const request = parseRequest(fieldsOf(input));
     if (typeof request === 'string') return request;
     if (request === undefined) {
-      this.#leftOut++;
+      this.#skipped++;
       return undefined;
     }
     // Older files use 0 for an unknown end time.
@@ -105,14 +105,14 @@ export class EtcdOperations implements Interpreter {
         : { end: undefined, outcome: 'info', output: null, more };
     }
     const known = persistedOf(output);
-    if (known === undefined && (end === undefined || !isAnswer(output))) {
+    if (known === undefined && (end === undefined || !hasResponse(output))) {
       return { end: undefined, outcome: 'info', output: null, more: {} };
     }
-    const told = known ?? answerOf(request, output);
-    if (known === undefined && isOfThePast(request, output)) this.#past++;
-    const { revision } = told;
+    const response = known ?? parseResponse(request, output);
+    if (known === undefined && isHistoricalRead(request, output)) this.#historicalReads++;
+    const { revision } = response;
     if (typeof revision === 'number') this.#lowest = Math.min(this.#lowest, revision);
-    return { end: end ?? Infinity, outcome: 'ok', output: told, more: {} };
+    return { end: end ?? Infinity, outcome: 'ok', output: response, more: {} };
   }
 }
 
@@ -121,24 +121,24 @@ function failureOf({ Error: error, ClientError: refusal, Err: older }: Fields): 
   const named = [error, refusal].find((text) => typeof text === 'string' && text !== '');
   if (typeof named === 'string') return named;
   // Go serializes an error as an empty object.
-  return isThere(older) ? '' : undefined;
+  return isPresent(older) ? '' : undefined;
 }
 
 /** Returns the known output of an operation that took effect without a response, if this is one. */
 function persistedOf(output: Fields): Fields | undefined {
   const isTrue = (name: string): boolean => output[name] === true;
-  if (isTrue('Persisted')) return toldRevision(output['PersistedRevision']);
+  if (isTrue('Persisted')) return revisionField(output['PersistedRevision']);
   const isPartial = isTrue('PartialResponse') || isTrue('ResultUnknown');
-  return isPartial ? toldRevision(output['Revision']) : undefined;
+  return isPartial ? revisionField(output['Revision']) : undefined;
 }
 
 /** Whether the output contains any response data. */
-function isAnswer(output: Fields): boolean {
+function hasResponse(output: Fields): boolean {
   const parts: readonly (Json | undefined)[] = [
     output['Range'],
     output['Txn'],
     output['LeaseGrant'],
     output['LeaseRevoke'],
   ];
-  return parts.some(isThere) || 'revision' in toldRevision(output['Revision']);
+  return parts.some(isPresent) || 'revision' in revisionField(output['Revision']);
 }

@@ -1,6 +1,6 @@
 import type { Json } from '../../history/history.ts';
 import { fieldsOf, listOf, textOf, type Fields } from '../../history/json.ts';
-import { shown } from '../entries.ts';
+import { formatValue } from '../entries.ts';
 
 /** An etcd request, as an operation of the `etcd` model. */
 export interface EtcdRequest {
@@ -15,7 +15,7 @@ export interface EtcdRequest {
 /** Values of at least this many bytes are stored as a hash. */
 const HASHED_BYTES = 20;
 /** Matches the operation types within a transaction, in all file layouts. */
-const PART = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
+const TXN_OPERATION_TYPE = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
 
 /**
  * Parses a request in any layout that etcd's robustness tests have used:
@@ -28,25 +28,27 @@ const PART = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
  *
  * @returns undefined for a request that is skipped, or an error message
  */
-export function requestOf(input: Fields): EtcdRequest | string | undefined {
+export function parseRequest(input: Fields): EtcdRequest | string | undefined {
   const { Type: type, Range: range, Txn: txn, LeaseGrant: grant, LeaseRevoke: revoke } = input;
   switch (textOf(type)) {
     case 'range': {
       const { Revision: at = 0 } = fieldsOf(range);
-      return { f: 'range', input: rangeOf(fieldsOf(range)), isRead: true, at };
+      return { f: 'range', input: parseRange(fieldsOf(range)), isRead: true, at };
     }
     case 'txn': {
-      const asked = fieldsOf(txn);
-      const done = listOf(asked['OperationsOnSuccess'] ?? asked['Ops']);
-      const otherwise = listOf(asked['OperationsOnFailure']);
-      const unknown = [...done, ...otherwise].find((each) => !PART.test(typeOf(each)));
+      const requested = fieldsOf(txn);
+      const done = listOf(requested['OperationsOnSuccess'] ?? requested['Ops']);
+      const otherwise = listOf(requested['OperationsOnFailure']);
+      const unknown = [...done, ...otherwise].find(
+        (each) => !TXN_OPERATION_TYPE.test(typeOf(each)),
+      );
       if (unknown !== undefined) {
-        return `a transaction has ${shown(unknown)}, expected operations of Type range, put or delete`;
+        return `a transaction has ${formatValue(unknown)}, expected operations of Type range, put or delete`;
       }
       const parts = {
-        if: listOf(asked['Conditions'] ?? asked['Conds']).map(conditionOf),
-        do: done.map(partOf),
-        else: otherwise.map(partOf),
+        if: listOf(requested['Conditions'] ?? requested['Conds']).map(parseCondition),
+        do: done.map(parseTxnOperation),
+        else: otherwise.map(parseTxnOperation),
       };
       const isRead = [...parts.do, ...parts.else].every((part) => 'get' in part);
       return { f: 'txn', input: parts, isRead, at: 0 };
@@ -62,18 +64,18 @@ export function requestOf(input: Fields): EtcdRequest | string | undefined {
     case 'compact':
       return undefined;
     default:
-      return `Input.Type is ${shown(type)}, expected range, txn, leaseGrant, leaseRevoke, defragment or compact`;
+      return `Input.Type is ${formatValue(type)}, expected range, txn, leaseGrant, leaseRevoke, defragment or compact`;
   }
 }
 
-function conditionOf(condition: Json): Json {
+function parseCondition(condition: Json): Json {
   const {
     Key: key = '',
     ExpectedRevision: mod = 0,
     ExpectedVersion: version = 0,
     ExpectedValue: expected = '',
   } = fieldsOf(condition);
-  const value = valueOf(expected);
+  const value = parseValue(expected);
   if (value !== '') return { key, value };
   return version === 0 ? { key, mod } : { key, version };
 }
@@ -82,25 +84,25 @@ function typeOf(operation: Json): string {
   return textOf(fieldsOf(operation)['Type']);
 }
 
-function partOf(operation: Json): Fields {
+function parseTxnOperation(operation: Json): Fields {
   const its = fieldsOf(operation);
   const type = typeOf(operation);
   if (type.startsWith('range') || type === 'get') {
-    return { get: rangeOf(fieldsOf(its['Range'] ?? operation)) };
+    return { get: parseRange(fieldsOf(its['Range'] ?? operation)) };
   }
   if (type.startsWith('delete')) {
-    const { start = '', end = null } = rangeOf(fieldsOf(its['Delete'] ?? operation));
+    const { start = '', end = null } = parseRange(fieldsOf(its['Delete'] ?? operation));
     return { delete: end === null ? start : { start, end } };
   }
   const { Key: key = '', Value: value, LeaseID: lease = 0 } = fieldsOf(its['Put'] ?? operation);
-  return { put: { key, value: valueOf(value), ...(lease === 0 ? {} : { lease }) } };
+  return { put: { key, value: parseValue(value), ...(lease === 0 ? {} : { lease }) } };
 }
 
-function rangeOf(range: Fields): Fields {
+function parseRange(range: Fields): Fields {
   const { Key: key = '', Start: start = key, End: end = '', Limit: limit = 0 } = range;
   // If both are set, etcd returns only the count (tests/integration/clientv3/kv_test.go).
   const only = range['CountOnly'] === true ? 'count' : range['KeysOnly'] === true ? 'keys' : '';
-  const behind = range['WithPrefix'] === true ? behindPrefix(textOf(start)) : end;
+  const behind = range['WithPrefix'] === true ? prefixRangeEnd(textOf(start)) : end;
   return {
     start,
     end: behind === '' ? null : behind,
@@ -110,64 +112,67 @@ function rangeOf(range: Fields): Fields {
 }
 
 /** Returns the exclusive end of a prefix range. `\0` is etcd's marker for an unbounded range. */
-function behindPrefix(prefix: string): string {
+function prefixRangeEnd(prefix: string): string {
   if (prefix === '') return '\0';
   const last = prefix.charCodeAt(prefix.length - 1);
   return prefix.slice(0, -1) + String.fromCharCode(last + 1);
 }
 
 /** Converts a successful response to the model's output, omitting fields that the layout lacks. */
-export function answerOf(request: EtcdRequest, output: Fields): Fields {
+export function parseResponse(request: EtcdRequest, output: Fields): Fields {
   const { Range: range, Txn: txn } = output;
-  const revision = toldRevision(output['Revision']);
-  const asked = fieldsOf(request.input);
-  if (request.f === 'range' && isThere(range)) {
-    return isOfThePast(request, output)
+  const revision = revisionField(output['Revision']);
+  const requested = fieldsOf(request.input);
+  if (request.f === 'range' && isPresent(range)) {
+    return isHistoricalRead(request, output)
       ? revision
-      : { ...revision, ...foundOf(fieldsOf(range), asked) };
+      : { ...revision, ...parseRangeResult(fieldsOf(range), requested) };
   }
-  if (request.f !== 'txn' || !isThere(txn)) return revision;
+  if (request.f !== 'txn' || !isPresent(txn)) return revision;
   const { TxnResult: failed = false, Failure: failure = failed, ...its } = fieldsOf(txn);
-  const parts = listOf(asked[failure === true ? 'else' : 'do']);
+  const parts = listOf(requested[failure === true ? 'else' : 'do']);
   const results = listOf(its['Results'] ?? its['OpsResult']).map((result, i) =>
-    resultOf(fieldsOf(parts[i]), fieldsOf(result)),
+    parseTxnResult(fieldsOf(parts[i]), fieldsOf(result)),
   );
   return { ...revision, failure, results };
 }
 
 /** Whether a read was for a revision other than the current one. */
-export function isOfThePast({ at }: EtcdRequest, { Revision: revision }: Fields): boolean {
+export function isHistoricalRead({ at }: EtcdRequest, { Revision: revision }: Fields): boolean {
   return at !== 0 && at !== revision;
 }
 
 /** etcd's revisions start at 1. A 0 means none, and -1 a possibly stale revision. */
-export function toldRevision(revision: Json | undefined): Fields {
+export function revisionField(revision: Json | undefined): Fields {
   return typeof revision === 'number' && revision > 0 ? { revision } : {};
 }
 
-export function isThere(value: Json | undefined): boolean {
+export function isPresent(value: Json | undefined): boolean {
   return value !== undefined && value !== null;
 }
 
-function resultOf({ get, delete: gone }: Fields, result: Fields): Fields {
-  if (get !== undefined) return foundOf(result, fieldsOf(get));
+function parseTxnResult({ get, delete: gone }: Fields, result: Fields): Fields {
+  if (get !== undefined) return parseRangeResult(result, fieldsOf(get));
   const { Deleted: deleted } = result;
   return gone === undefined || deleted === undefined ? {} : { deleted };
 }
 
-function foundOf({ KVs: kvs, Count: count, Value: value }: Fields, asked: Fields): Fields {
+function parseRangeResult(
+  { KVs: kvs, Count: count, Value: value }: Fields,
+  requested: Fields,
+): Fields {
   if (kvs === undefined) {
     if (value === undefined) return {};
     // The oldest layout returns one key's value, which is empty if the key is absent.
-    const [key = '', its] = [asked['start'], valueOf(value)];
+    const [key = '', its] = [requested['start'], parseValue(value)];
     return { kvs: its === '' ? [] : [{ key, value: its }] };
   }
   const pairs = listOf(kvs).map((each): Json => {
     const { Key: key = '', Value: held, ModRevision: mod, Version: version } = fieldsOf(each);
-    const its = valueOf(held);
+    const its = parseValue(held);
     return {
       key,
-      ...(asked['only'] === 'keys' && its === '' ? {} : { value: its }),
+      ...(requested['only'] === 'keys' && its === '' ? {} : { value: its }),
       ...(mod === undefined ? {} : { mod }),
       ...(version === undefined ? {} : { version }),
     };
@@ -180,7 +185,7 @@ function foundOf({ KVs: kvs, Count: count, Value: value }: Fields, asked: Fields
  *
  * Source: toEtcdOperation and ToValueOrHash, tests/robustness/model
  */
-function valueOf(value: Json | undefined): Json {
+function parseValue(value: Json | undefined): Json {
   if (typeof value === 'string') return value;
   const { Value: text = '', Hash: hash = 0 } = fieldsOf(value);
   if (hash !== 0) return { hash };

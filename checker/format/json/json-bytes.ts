@@ -20,7 +20,7 @@ const TILDE = 0x7e;
 export const UNKNOWN = -1;
 
 /** 1 for each ASCII byte that needs no escape in a string. */
-export const IS_PLAIN: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
+export const IS_UNESCAPED: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte >= SPACE && byte <= TILDE && byte !== QUOTE && byte !== BACKSLASH ? 1 : 0,
 );
 
@@ -37,7 +37,7 @@ const IS_HEX = Uint8Array.from({ length: 256 }, (_, byte) =>
 const DIGITS_MAX = 15;
 
 /** Skips spaces. Other whitespace is left to the general parser. */
-export function afterSpaces(bytes: Uint8Array, start: number): number {
+export function skipSpaces(bytes: Uint8Array, start: number): number {
   let at = start;
   while (bytes[at] === SPACE) at++;
   return at;
@@ -45,18 +45,18 @@ export function afterSpaces(bytes: Uint8Array, start: number): number {
 
 /** Returns the end of the `null`, `true` or `false` at this offset, or UNKNOWN. */
 export function literalEnd(bytes: Uint8Array, at: number): number {
-  const first = word(bytes, at);
+  const first = readInt32(bytes, at);
   if (first === 0x6c6c756e || first === 0x65757274) return at + 4; // null, true
   return first === 0x736c6166 && bytes[at + 4] === LETTER_E ? at + 5 : UNKNOWN; // fals|e
 }
 
 /** Reads four bytes as a little-endian integer. */
-export function word(bytes: Uint8Array, at: number): number {
-  return half(bytes, at) | (half(bytes, at + 2) << 16);
+export function readInt32(bytes: Uint8Array, at: number): number {
+  return readUint16(bytes, at) | (readUint16(bytes, at + 2) << 16);
 }
 
 /** Reads two bytes as a little-endian integer. */
-export function half(bytes: Uint8Array, at: number): number {
+export function readUint16(bytes: Uint8Array, at: number): number {
   return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
 }
 
@@ -74,37 +74,37 @@ export function valueEnd(
   mustBeExact: boolean,
 ): number {
   const byte = bytes[start] as number;
-  if (byte === QUOTE) return textEnd(bytes, start);
+  if (byte === QUOTE) return stringEnd(bytes, start);
   if ((byte - ZERO) >>> 0 <= 9 || byte === MINUS) return numberEnd(bytes, start, mustBeExact);
   if (byte !== OPEN_BRACKET && byte !== OPEN_BRACE) return literalEnd(bytes, start);
   if (depth === 0) return UNKNOWN;
   const close = byte === OPEN_BRACKET ? CLOSE_BRACKET : CLOSE_BRACE;
-  let at = afterSpaces(bytes, start + 1);
+  let at = skipSpaces(bytes, start + 1);
   if (bytes[at] === close) return at + 1;
   for (;;) {
     if (close === CLOSE_BRACE) {
       if (bytes[at] !== QUOTE) return UNKNOWN;
-      at = textEnd(bytes, at);
+      at = stringEnd(bytes, at);
       if (at === UNKNOWN) return UNKNOWN;
-      at = afterSpaces(bytes, at);
+      at = skipSpaces(bytes, at);
       if (bytes[at] !== COLON) return UNKNOWN;
-      at = afterSpaces(bytes, at + 1);
+      at = skipSpaces(bytes, at + 1);
     }
     at = valueEnd(bytes, at, depth - 1, mustBeExact);
     if (at === UNKNOWN) return UNKNOWN;
-    at = afterSpaces(bytes, at);
+    at = skipSpaces(bytes, at);
     const after = bytes[at++];
     if (after === close) return at;
     if (after !== COMMA) return UNKNOWN;
-    at = afterSpaces(bytes, at);
+    at = skipSpaces(bytes, at);
   }
 }
 
 /** Returns the end of the string at `start`, or UNKNOWN if it is invalid or not ASCII. */
-function textEnd(bytes: Uint8Array, start: number): number {
+function stringEnd(bytes: Uint8Array, start: number): number {
   let at = start + 1;
   for (;;) {
-    while (IS_PLAIN[bytes[at] as number] === 1) at++;
+    while (IS_UNESCAPED[bytes[at] as number] === 1) at++;
     if (bytes[at] === QUOTE) return at + 1;
     if (bytes[at] !== BACKSLASH) return UNKNOWN;
     const escaped = bytes[at + 1] as number;

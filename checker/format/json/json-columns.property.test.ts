@@ -3,15 +3,15 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent, Json } from '../../history/history.ts';
 import { Table } from '../../history/table.ts';
 import { mulberry32 } from '../../testing/generate.ts';
-import { runs } from '../../testing/runs.ts';
+import { scaleRuns } from '../../testing/runs.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 import { openColumns } from '../column-reader.ts';
 import type { ReadOptions } from '../formats.ts';
 
 /** Reads the bytes in chunks and returns the operations with their lines, or the error. */
-function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly number[]): unknown {
+function columnsOf(bytes: Uint8Array, options: ReadOptions, offsets: readonly number[]): unknown {
   const reader = openColumns('json', options);
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
+  const ends = [...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   ends.sort((a, b) => a - b);
   for (const [i, end] of ends.entries()) {
     const error = reader.push(bytes.subarray(ends[i - 1] ?? 0, end));
@@ -25,7 +25,7 @@ function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly num
 }
 
 /** Reads without the fast path, which an empty mapping disables. */
-function generally(bytes: Uint8Array, options: ReadOptions): unknown {
+function readWithoutFastPath(bytes: Uint8Array, options: ReadOptions): unknown {
   return columnsOf(bytes, { ...options, mapping: {} }, []);
 }
 
@@ -152,7 +152,7 @@ test('the JSON fast path matches the general reader on valid and corrupted input
         damage: fc.array(fc.tuple(fc.nat(), fc.constantFrom(...DAMAGE)), { maxLength: 2 }),
         isDamaged: fc.boolean(),
       }),
-      ({ style, operations, model, nil, initial, places, damage, isDamaged }) => {
+      ({ style, operations, model, nil, initial, places: offsets, damage, isDamaged }) => {
         const { seed } = style;
         const events = simulateEvents({
           seed,
@@ -162,18 +162,18 @@ test('the JSON fast path matches the general reader on valid and corrupted input
           crashRate: 0.1,
         });
         const bytes = new TextEncoder().encode(linesOf(events, style));
-        if (isDamaged) for (const [place, byte] of damage) bytes[place % bytes.length] = byte;
+        if (isDamaged) for (const [offset, byte] of damage) bytes[offset % bytes.length] = byte;
         const options = {
           ...(nil === undefined ? {} : { nil }),
           ...(initial === undefined ? {} : { initial }),
         };
-        const read = columnsOf(bytes, options, places);
-        expect(read).toEqual(generally(bytes, options));
+        const read = columnsOf(bytes, options, offsets);
+        expect(read).toEqual(readWithoutFastPath(bytes, options));
         if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
         else errors++;
       },
     ),
-    { numRuns: runs(800) },
+    { numRuns: scaleRuns(800) },
   );
-  expect(Math.min(errors, histories)).toBeGreaterThan(runs(60));
+  expect(Math.min(errors, histories)).toBeGreaterThan(scaleRuns(60));
 });

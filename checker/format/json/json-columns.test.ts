@@ -19,7 +19,7 @@ const EVENTS = generateHistory({
 type Line = Readonly<Record<string, unknown>>;
 
 /** Returns the number of lines that missed the fast path. */
-function readGenerally(
+function countSlowLines(
   lineOf: (event: Line, i: number) => string,
   options: ReadOptions = {},
 ): number {
@@ -65,7 +65,7 @@ test.each<[string, (event: Line, i: number) => string, ReadOptions?]>([
   ['an initial value', write, { initial: 'a' }],
   ['nil meaning unknown', write, { nil: 'unknown' }],
 ])('most JSON lines with %s take the fast path', (_, lineOf, options) => {
-  expect(readGenerally(lineOf, options)).toBeLessThan(EVENTS.length / 4);
+  expect(countSlowLines(lineOf, options)).toBeLessThan(EVENTS.length / 4);
 });
 
 test('the number 7 and the string "7" stay different keys on the fast path', () => {

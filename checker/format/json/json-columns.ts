@@ -1,4 +1,4 @@
-import { ColumnPairing, FOLLOWS } from '../../history/column-pairing.ts';
+import { ColumnPairing, ACCEPTED } from '../../history/column-pairing.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { NULL } from '../../history/values.ts';
 import { BracketReader } from '../bracket-reader.ts';
@@ -24,9 +24,9 @@ import {
 import { addLine, LineScanner } from './json-line.ts';
 import { isExact, parseJson } from './json-value.ts';
 import { READS } from '../functions.ts';
-import { Operations } from '../operations.ts';
-import { bitOf, OtherNames } from './other-names.ts';
-import { PlainLines } from '../plain-lines.ts';
+import { OperationInterpreter } from '../operations.ts';
+import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
+import { FastPathLines } from '../fast-path-lines.ts';
 import { OPERATION_BYTES, type ScanOptions } from './scan.ts';
 
 const REQUIRED = (TYPE | PROCESS | F) & 0xffff;
@@ -36,20 +36,20 @@ const REQUIRED = (TYPE | PROCESS | F) & 0xffff;
  * general reader interprets the first line of each kind and every complex line. Later lines that
  * differ only in their values take the fast path.
  */
-export class JsonColumns implements ColumnReader {
+export class JsonColumnReader implements ColumnReader {
   readonly #completions: Completions | undefined;
   readonly #order: EventOrder | undefined;
   readonly #pairing: ColumnPairing;
-  readonly #operations: Operations;
+  readonly #operations: OperationInterpreter;
   readonly #reader: HistoryReader;
-  readonly #lines: PlainLines;
-  readonly #others = new OtherNames();
+  readonly #lines: FastPathLines;
+  readonly #others = new UnknownFieldNames();
   readonly #line: LineScanner;
   readonly #isNilUnknown: boolean;
   /** Whether an initial value must be written before the first operation on each key. */
   readonly #hasInitial: boolean;
   /** The ids of the keys seen so far. */
-  readonly #met = new Set<number>();
+  readonly #seenKeys = new Set<number>();
   /** The ids of `true` and `false`. */
   readonly #booleans: readonly number[];
   /** The bits in `LineScanner.names` of fields that are canonical or ignored. */
@@ -62,10 +62,11 @@ export class JsonColumns implements ColumnReader {
   /** Maps the id of each ambiguous key to the id of its assigned name. */
   readonly #keys = new Map<number, number>();
   /** A reference timestamp from the file, and its distance from the origin. */
-  #instant: { readonly high: number; readonly low: number; readonly whole: number } | undefined;
+  #referenceTime:
+    { readonly high: number; readonly low: number; readonly whole: number } | undefined;
   /** Whether the last scanned line went to the general reader, and the event that it produced. */
-  #isAsked = false;
-  #answer: HistoryEvent | undefined;
+  #wasDeferred = false;
+  #deferredEvent: HistoryEvent | undefined;
 
   constructor(
     format: 'json' | 'jsonl',
@@ -76,18 +77,18 @@ export class JsonColumns implements ColumnReader {
     this.#order = options.order;
     const pairing = new ColumnPairing(isShared, bytesExpected / OPERATION_BYTES, this.#completions);
     this.#pairing = pairing;
-    this.#operations = new Operations(
+    this.#operations = new OperationInterpreter(
       { nil: 'absent', ...options },
       { fields: format === 'json' ? 'fields' : 'own', isShared },
     );
     const add: EventSink['add'] = (event, lineOf) => {
-      this.#answer = event;
+      this.#deferredEvent = event;
       if (event.type === 'info' && event.process !== 'nemesis') this.#retire(event.process);
       return pairing.add(event, lineOf);
     };
     const entries = new BracketReader(parseJson);
     this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
-    this.#lines = new PlainLines(this.#reader, (bytes, at) => this.#take(bytes, at));
+    this.#lines = new FastPathLines(this.#reader, (bytes, at) => this.#take(bytes, at));
     this.#line = new LineScanner(pairing.values, this.#others, false);
     this.#booleans = [pairing.values.boolean(true), pairing.values.boolean(false)];
     this.#isNilUnknown = options.nil === 'unknown';
@@ -105,7 +106,7 @@ export class JsonColumns implements ColumnReader {
 
   #take(bytes: Uint8Array, start: number): number {
     if (!this.#operations.hasPlainValues) return UNKNOWN;
-    if (this.#isAsked) this.#learn();
+    if (this.#wasDeferred) this.#learn();
     const line = this.#line;
     const next = line.scan(bytes, start);
     if (next === UNKNOWN) {
@@ -117,8 +118,8 @@ export class JsonColumns implements ColumnReader {
     const isPlain = (line.names & ~this.#plainNames) === 0;
     if (isPlain && (line.seen & REQUIRED) !== REQUIRED) return UNKNOWN;
     if (isRead === undefined || !isPlain || !this.#isResolved(line)) {
-      this.#isAsked = true;
-      this.#answer = undefined;
+      this.#wasDeferred = true;
+      this.#deferredEvent = undefined;
       return UNKNOWN;
     }
     return this.#add(isRead, bytes) ? next : UNKNOWN;
@@ -140,7 +141,7 @@ export class JsonColumns implements ColumnReader {
   }
 
   #hasKnownTime(line: LineScanner): boolean {
-    if (this.#instant === undefined || line.time < 0) return false;
+    if (this.#referenceTime === undefined || line.time < 0) return false;
     const { instants } = this.#operations;
     if (line.timeText !== '') {
       const { time, timeText } = line;
@@ -149,7 +150,7 @@ export class JsonColumns implements ColumnReader {
       line.time = instants.ns(instant);
       return true;
     }
-    const { high, low, whole } = this.#instant;
+    const { high, low, whole } = this.#referenceTime;
     const distance = (line.timeHigh - high) * 1e9 + (timeLowOf(line) - low);
     const units = distance + whole;
     // Larger sums may have been rounded.
@@ -170,9 +171,9 @@ export class JsonColumns implements ColumnReader {
     }
     let isUnknown = false;
     if (type === INVOKE) {
-      if (this.#hasInitial && !this.#met.has(line.key)) {
+      if (this.#hasInitial && !this.#seenKeys.has(line.key)) {
         // The general reader now emits the initial write for this key.
-        this.#met.add(line.key);
+        this.#seenKeys.add(line.key);
         return false;
       }
       if (isRead) line.value = NULL;
@@ -184,7 +185,7 @@ export class JsonColumns implements ColumnReader {
       isUnknown = isRead && line.value === NULL && this.#isNilUnknown;
       if (isUnknown) line.type = FAIL;
     } else if ((seen & APPLIED & 0xffff) !== 0) return false;
-    if (addLine(this.#pairing, line, bytes) !== FOLLOWS) return false;
+    if (addLine(this.#pairing, line, bytes) !== ACCEPTED) return false;
     this.#operations.number(line.index);
     if (type === INVOKE) this.#operations.count(line.key !== NULL);
     if (isUnknown) this.#operations.unknownReads++;
@@ -207,9 +208,9 @@ export class JsonColumns implements ColumnReader {
 
   /** Caches how the general reader interpreted the last scanned line. */
   #learn(): void {
-    this.#isAsked = false;
+    this.#wasDeferred = false;
     const line = this.#line;
-    const event = this.#answer;
+    const event = this.#deferredEvent;
     if (event === undefined || event.process === 'nemesis') return;
     const { values } = this.#pairing;
     this.#learnNames(line.names);
@@ -223,11 +224,11 @@ export class JsonColumns implements ColumnReader {
     if (line.isKeyAmbiguous && event.key !== undefined) {
       this.#keys.set(line.key, values.id(event.key));
     }
-    if (this.#instant === undefined && hasTime(line) && line.time >= 0) {
+    if (this.#referenceTime === undefined && hasTime(line) && line.time >= 0) {
       const [high, low] = [line.timeHigh, timeLowOf(line)];
       const text = high === 0 ? String(low) : `${high}${String(low).padStart(9, '0')}`;
       const instant = this.#operations.instants.of(text);
-      if (instant !== undefined) this.#instant = { high, low, whole: instant.whole };
+      if (instant !== undefined) this.#referenceTime = { high, low, whole: instant.whole };
     }
   }
 
@@ -244,9 +245,9 @@ export class JsonColumns implements ColumnReader {
     }
     const { fields } = this.#others;
     for (let i = 0; i < fields.length; i++) {
-      if ((unknown & bitOf(i)) === 0) continue;
+      if ((unknown & unknownFieldBit(i)) === 0) continue;
       const meaning = operations.meaningOf(this.#others.name(i));
-      if (meaning === undefined) this.#plainNames |= bitOf(i);
+      if (meaning === undefined) this.#plainNames |= unknownFieldBit(i);
       else fields[i] = FIELDS.get(meaning) ?? 0;
     }
   }

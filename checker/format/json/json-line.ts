@@ -1,7 +1,14 @@
-import type { ColumnPairing, Step } from '../../history/column-pairing.ts';
+import type { ColumnPairing, PairingResult } from '../../history/column-pairing.ts';
 import { ABSENT } from '../../history/table.ts';
 import { NULL, type Values } from '../../history/values.ts';
-import { afterSpaces, digitsEnd, IS_PLAIN, literalEnd, UNKNOWN, valueEnd } from './json-bytes.ts';
+import {
+  skipSpaces,
+  digitsEnd,
+  IS_UNESCAPED,
+  literalEnd,
+  UNKNOWN,
+  valueEnd,
+} from './json-bytes.ts';
 import {
   APPLIED,
   ERROR,
@@ -12,11 +19,11 @@ import {
   INVOKE,
   isUnused,
   KEY,
-  NAME,
+  NAME_LENGTH_SHIFT,
   NODE,
   OK,
   PROCESS,
-  SEEN,
+  PRESENCE_MASK,
   SERVED_BY,
   TIME,
   TYPE,
@@ -24,7 +31,7 @@ import {
   VALUE,
 } from './json-fields.ts';
 import { LINE_BYTES_MAX } from './jsonl.ts';
-import { bitOf, type OtherNames } from './other-names.ts';
+import { unknownFieldBit, type UnknownFieldNames } from './unknown-field-names.ts';
 
 const NEWLINE = 0x0a;
 const RETURN = 0x0d;
@@ -43,7 +50,7 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
 /** The number of digits that always fit in a 32-bit integer. */
-const HALF = 9;
+const INT32_DIGITS = 9;
 /** Numbers up to this length are exact. Longer ones, except times, go to the general parser. */
 const DIGITS_MAX = 15;
 const POWERS_OF_10 = Float64Array.from({ length: DIGITS_MAX + 1 }, (_, i) => 10 ** i);
@@ -59,15 +66,15 @@ const NO_ARRAY = 0;
 const NO_ELEMENT = 0x7fff_ffff;
 
 /** 1 for each byte that can start a JSON value other than a string. */
-const BEGINS_JSON = Uint8Array.from({ length: 256 }, (_, byte) =>
+const STARTS_NON_STRING = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[-\d[{tfn]/.test(String.fromCharCode(byte)) ? 1 : 0,
 );
 
 /** The JSON types that the field checks distinguish. */
 const NUMBER = 0;
-const TEXT = 1;
+const STRING = 1;
 const BOOLEAN = 2;
-const NOTHING = 3;
+const NULL_LITERAL = 3;
 const ARRAY = 4;
 
 /**
@@ -77,8 +84,8 @@ const ARRAY = 4;
  */
 export class LineScanner {
   readonly #values: Values;
-  readonly #others: OtherNames;
-  readonly #isOwn: boolean;
+  readonly #others: UnknownFieldNames;
+  readonly #isNativeFormat: boolean;
   /** The presence bits of the fields in the line. */
   seen = 0;
   /** The presence bits of the optional fields that are `null`. */
@@ -115,23 +122,23 @@ export class LineScanner {
 
   /**
    * @param others - numbers the names of unknown fields
-   * @param isOwn - false for the lines of other tools: an optional field may be `null`, a process may
+   * @param isNativeFormat - false for the lines of other tools: an optional field may be `null`, a process may
    *   have a name, and a comma may follow
    */
-  constructor(values: Values, others: OtherNames, isOwn: boolean) {
+  constructor(values: Values, others: UnknownFieldNames, isNativeFormat: boolean) {
     this.#values = values;
     this.#others = others;
-    this.#isOwn = isOwn;
+    this.#isNativeFormat = isNativeFormat;
   }
 
   /** Scans one line, never past its newline. Returns the start of the next line, or UNKNOWN. */
   scan(bytes: Uint8Array, start: number): number {
     const values = this.#values;
     const others = this.#others;
-    const isOwn = this.#isOwn;
+    const isNativeFormat = this.#isNativeFormat;
     let at = start;
     if (bytes[at] !== OPEN_BRACE) return UNKNOWN;
-    at = afterSpaces(bytes, at + 1);
+    at = skipSpaces(bytes, at + 1);
     let seen = 0;
     let names = 0;
     this.nulls = 0;
@@ -154,59 +161,59 @@ export class LineScanner {
         const begin = at + 1;
         if (bytes[at] !== QUOTE) return UNKNOWN;
         do at++;
-        while (IS_PLAIN[bytes[at] as number] === 1);
+        while (IS_UNESCAPED[bytes[at] as number] === 1);
         if (bytes[at] !== QUOTE) return UNKNOWN;
         const number = others.number(bytes, begin, at);
         if (number < 0) return UNKNOWN;
         const its = others.fields[number] as number;
-        if (its === 0) names |= bitOf(number);
+        if (its === 0) names |= unknownFieldBit(number);
         else {
-          if ((seen & its & SEEN) !== 0) return UNKNOWN;
-          seen |= its & SEEN;
+          if ((seen & its & PRESENCE_MASK) !== 0) return UNKNOWN;
+          seen |= its & PRESENCE_MASK;
           field = its;
         }
         at++;
       } else {
-        if ((seen & field & SEEN) !== 0) return UNKNOWN;
-        seen |= field & SEEN;
-        names |= field & SEEN;
-        at += field >>> NAME;
+        if ((seen & field & PRESENCE_MASK) !== 0) return UNKNOWN;
+        seen |= field & PRESENCE_MASK;
+        names |= field & PRESENCE_MASK;
+        at += field >>> NAME_LENGTH_SHIFT;
       }
-      at = afterSpaces(bytes, at);
+      at = skipSpaces(bytes, at);
       if (bytes[at] !== COLON) return UNKNOWN;
-      at = afterSpaces(bytes, at + 1);
+      at = skipSpaces(bytes, at + 1);
 
-      if (field === UNKNOWN || (!isOwn && isUnused(field))) {
-        at = valueEnd(bytes, at, DEPTH_MAX, isOwn);
+      if (field === UNKNOWN || (!isNativeFormat && isUnused(field))) {
+        at = valueEnd(bytes, at, DEPTH_MAX, isNativeFormat);
         if (at === UNKNOWN) return UNKNOWN;
       } else {
         // The value is parsed first and then checked against its field.
         const begin = at;
         const byte = bytes[at] as number;
-        let kind = NOTHING;
+        let kind = NULL_LITERAL;
         let number = 0;
         let id = NULL;
         if (byte === QUOTE) {
-          kind = TEXT;
+          kind = STRING;
           do at++;
-          while (IS_PLAIN[bytes[at] as number] === 1);
+          while (IS_UNESCAPED[bytes[at] as number] === 1);
           if (bytes[at++] !== QUOTE) return UNKNOWN;
         } else if ((byte - ZERO) >>> 0 <= 9 || byte === MINUS) {
           kind = NUMBER;
           const first = byte === MINUS ? at + 1 : at;
           let digit = (bytes[first] as number) - ZERO;
           at = first;
-          while (digit >>> 0 <= 9 && at < first + HALF) {
+          while (digit >>> 0 <= 9 && at < first + INT32_DIGITS) {
             number = (Math.imul(number, 10) + digit) | 0;
             digit = (bytes[++at] as number) - ZERO;
           }
-          if (at === first + HALF) {
+          if (at === first + INT32_DIGITS) {
             let low = 0;
             while (digit >>> 0 <= 9 && at < first + DIGITS_MAX) {
               low = (Math.imul(low, 10) + digit) | 0;
               digit = (bytes[++at] as number) - ZERO;
             }
-            number = number * (POWERS_OF_10[at - first - HALF] as number) + low;
+            number = number * (POWERS_OF_10[at - first - INT32_DIGITS] as number) + low;
           }
           // The fast path rejects missing digits, a leading zero, and -0, which does not always
           // equal 0. Excess digits are rejected below, like any other unexpected byte.
@@ -222,7 +229,7 @@ export class LineScanner {
           at = literalEnd(bytes, at);
           if (at === UNKNOWN) return UNKNOWN;
           if (byte !== LETTER_N) kind = BOOLEAN;
-          else if (!isOwn) this.nulls |= field & SEEN;
+          else if (!isNativeFormat) this.nulls |= field & PRESENCE_MASK;
         }
 
         switch (field) {
@@ -232,7 +239,7 @@ export class LineScanner {
             break;
           case TIME:
             if (kind !== NUMBER) {
-              if (isOwn || kind !== NOTHING) return UNKNOWN;
+              if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
               break;
             }
             this.time = number;
@@ -242,64 +249,64 @@ export class LineScanner {
             }
             break;
           case TYPE:
-            if (kind !== TEXT) return UNKNOWN;
+            if (kind !== STRING) return UNKNOWN;
             this.type = typeAt(bytes, begin);
             if (this.type === UNKNOWN) return UNKNOWN;
             break;
           case PROCESS:
             if (kind === NUMBER) this.process = number;
-            else if (kind === TEXT && !isOwn) {
+            else if (kind === STRING && !isNativeFormat) {
               this.processName = values.ascii(bytes, begin + 1, at - 1);
             } else return UNKNOWN;
             break;
           case F:
-            if (kind !== TEXT) return UNKNOWN;
+            if (kind !== STRING) return UNKNOWN;
             f = values.ascii(bytes, begin + 1, at - 1);
             break;
           case VALUE:
             if (kind === NUMBER) value = values.number(number);
-            else if (kind === TEXT) value = values.ascii(bytes, begin + 1, at - 1);
+            else if (kind === STRING) value = values.ascii(bytes, begin + 1, at - 1);
             else value = kind === BOOLEAN ? values.boolean(byte === LETTER_T) : id;
             break;
           case KEY:
-            if (kind === TEXT) {
+            if (kind === STRING) {
               key = values.ascii(bytes, begin + 1, at - 1);
-              this.isKeyAmbiguous = BEGINS_JSON[bytes[begin + 1] as number] === 1;
-            } else if (kind === NUMBER && !isOwn) {
+              this.isKeyAmbiguous = STARTS_NON_STRING[bytes[begin + 1] as number] === 1;
+            } else if (kind === NUMBER && !isNativeFormat) {
               key = values.number(number);
               this.isKeyAmbiguous = true;
-            } else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            } else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
             break;
           case NODE:
-            if (kind === TEXT) {
+            if (kind === STRING) {
               this.node = begin + 1;
               this.nodeEnd = at - 1;
-            } else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            } else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
             break;
           case SERVED_BY:
-            if (kind === TEXT) servedBy = values.ascii(bytes, begin + 1, at - 1);
-            else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            if (kind === STRING) servedBy = values.ascii(bytes, begin + 1, at - 1);
+            else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
             break;
           case APPLIED:
             if (kind === BOOLEAN) this.applied = byte === LETTER_T ? 1 : 0;
-            else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
             break;
           case ERROR:
-            if (kind !== TEXT) return UNKNOWN;
+            if (kind !== STRING) return UNKNOWN;
             break;
           default:
             if (kind !== NUMBER) return UNKNOWN;
         }
       }
 
-      at = afterSpaces(bytes, at);
+      at = skipSpaces(bytes, at);
       const after = bytes[at++];
-      if (after === COMMA) at = afterSpaces(bytes, at);
+      if (after === COMMA) at = skipSpaces(bytes, at);
       else if (after === CLOSE_BRACE) break;
       else return UNKNOWN;
     }
-    at = afterSpaces(bytes, at);
-    if (!isOwn && bytes[at] === COMMA) at = afterSpaces(bytes, at + 1);
+    at = skipSpaces(bytes, at);
+    if (!isNativeFormat && bytes[at] === COMMA) at = skipSpaces(bytes, at + 1);
     if (bytes[at] === RETURN) at++;
     if (bytes[at] !== NEWLINE || at - start > LINE_BYTES_MAX) return UNKNOWN;
     this.seen = seen;
@@ -316,9 +323,9 @@ export class LineScanner {
     const point = digitsEnd(bytes, start);
     if (point === start) return UNKNOWN;
     if (bytes[point] !== POINT) {
-      const high = integerAt(bytes, start, point - HALF);
+      const high = integerAt(bytes, start, point - INT32_DIGITS);
       if (high >= HIGH_MAX) return UNKNOWN;
-      const low = integerAt(bytes, point - HALF, point);
+      const low = integerAt(bytes, point - INT32_DIGITS, point);
       this.time = high * 1e9 + low;
       if (this.time > Number.MAX_SAFE_INTEGER) {
         this.timeHigh = high;
@@ -347,7 +354,7 @@ export class LineScanner {
   #array(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const array = values.beginArray();
-    let at = afterSpaces(bytes, start + 1);
+    let at = skipSpaces(bytes, start + 1);
     if (bytes[at] === CLOSE_BRACKET) {
       this.#end = at + 1;
       return values.endArray(array);
@@ -362,18 +369,18 @@ export class LineScanner {
           id = (Math.imul(id, 10) + digit) | 0;
           digit = (bytes[++at] as number) - ZERO;
         } while (digit >>> 0 <= 9);
-        if (at > first + HALF || (bytes[first] === ZERO && at > first + 1)) return NO_ARRAY;
+        if (at > first + INT32_DIGITS || (bytes[first] === ZERO && at > first + 1)) return NO_ARRAY;
       } else {
         id = this.#element(bytes, at, depth);
         if (id === NO_ELEMENT) return NO_ARRAY;
         at = this.#end;
       }
       values.element(id);
-      if (bytes[at] === SPACE) at = afterSpaces(bytes, at);
+      if (bytes[at] === SPACE) at = skipSpaces(bytes, at);
       const after = bytes[at++];
       if (after === CLOSE_BRACKET) break;
       if (after !== COMMA) return NO_ARRAY;
-      if (bytes[at] === SPACE) at = afterSpaces(bytes, at);
+      if (bytes[at] === SPACE) at = skipSpaces(bytes, at);
     }
     this.#end = at;
     return values.endArray(array);
@@ -385,7 +392,7 @@ export class LineScanner {
     const byte = bytes[start] as number;
     if (byte === QUOTE) {
       let at = start + 1;
-      while (IS_PLAIN[bytes[at] as number] === 1) at++;
+      while (IS_UNESCAPED[bytes[at] as number] === 1) at++;
       if (bytes[at] !== QUOTE) return NO_ELEMENT;
       this.#end = at + 1;
       return values.ascii(bytes, start + 1, at);
@@ -401,7 +408,11 @@ export class LineScanner {
 }
 
 /** Adds the scanned event to the pairing. Any result but ACCEPTED leaves the pairing unchanged. */
-export function addLine(pairing: ColumnPairing, line: LineScanner, bytes: Uint8Array): Step {
+export function addLine(
+  pairing: ColumnPairing,
+  line: LineScanner,
+  bytes: Uint8Array,
+): PairingResult {
   const { type, process, value, time, node, servedBy } = line;
   // Names are numbered only now that the line is known to be an operation.
   const f = pairing.functionNumber(line.f);

@@ -20,7 +20,7 @@ const PRECISION_MAX = 100;
 export function parseJson(text: string): Json {
   try {
     const value: Json = JSON.parse(text);
-    if (isDeeper(value, DEPTH_MAX)) {
+    if (exceedsDepth(value, DEPTH_MAX)) {
       throw new EntryError(`values are nested more than ${DEPTH_MAX} levels deep`, 0);
     }
     return MANY_DIGITS.test(text) ? JSON.parse(text, inexactAsText) : value;
@@ -33,14 +33,14 @@ export function parseJson(text: string): Json {
 
 function inexactAsText(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source ?? '';
-  return typeof value === 'number' && !(isExact(value, source) && isPrinted(value, source))
+  return typeof value === 'number' && !(isExact(value, source) && isShortestForm(value, source))
     ? source
     : value;
 }
 
 /** Whether the source has the digits of the double's shortest form. Other times could collide. */
-function isPrinted(value: number, source: string): boolean {
-  return digitsOf(String(value)) === digitsOf(source);
+function isShortestForm(value: number, source: string): boolean {
+  return significantDigits(String(value)) === significantDigits(source);
 }
 
 /**
@@ -49,22 +49,22 @@ function isPrinted(value: number, source: string): boolean {
  */
 export function isExact(value: number, source: string): boolean {
   if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
-  const digits = digitsOf(source);
+  const digits = significantDigits(source);
   if (digits === '' || digits.length > PRECISION_MAX) return digits === '';
-  return digitsOf(value.toPrecision(digits.length)) === digits;
+  return significantDigits(value.toPrecision(digits.length)) === digits;
 }
 
 /** Returns the significant digits of a number; empty for 0. */
-function digitsOf(source: string): string {
+function significantDigits(source: string): string {
   const [mantissa = ''] = source.split(/[eE]/);
   return mantissa.replace(/[-.]/g, '').replace(/^0+/, '').replace(/0+$/, '');
 }
 
 /** Whether a value is nested more than `levels` deep. */
-export function isDeeper(value: Json, levels: number): boolean {
+export function exceedsDepth(value: Json, levels: number): boolean {
   if (value === null || typeof value !== 'object') return false;
   if (levels === 0) return true;
-  if (isArray(value)) return value.some((each) => isDeeper(each, levels - 1));
-  for (const name in value) if (isDeeper(value[name] ?? null, levels - 1)) return true;
+  if (isArray(value)) return value.some((each) => exceedsDepth(each, levels - 1));
+  for (const name in value) if (exceedsDepth(value[name] ?? null, levels - 1)) return true;
   return false;
 }

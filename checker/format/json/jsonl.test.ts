@@ -26,8 +26,8 @@ function bytes(text: string): Uint8Array {
 }
 
 /** Splits the bytes into chunks that end at the given offsets. */
-function cut(whole: Uint8Array, places: readonly number[]): readonly Uint8Array[] {
-  const ends = [...places.map((place) => place % (whole.length + 1)), whole.length].toSorted(
+function splitAt(whole: Uint8Array, offsets: readonly number[]): readonly Uint8Array[] {
+  const ends = [...offsets.map((place) => place % (whole.length + 1)), whole.length].toSorted(
     (a, b) => a - b,
   );
   return ends.map((end, i) => whole.subarray(ends[i - 1] ?? 0, end));
@@ -43,8 +43,8 @@ test('written events are read back for any chunking, even within a character', a
   const all = [...history, { ...EVENT, index: history.length }];
   const whole = bytes(all.map(writeJsonlLine).join(''));
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(), { maxLength: 30 }), async (places) => {
-      const read = await readJsonl(cut(whole, places));
+    fc.asyncProperty(fc.array(fc.nat(), { maxLength: 30 }), async (offsets) => {
+      const read = await readJsonl(splitAt(whole, offsets));
       expect(read).toEqual({ ok: true, events: all, torn: false });
     }),
     { numRuns: 300 },
@@ -59,9 +59,9 @@ test.each([
   const whole = bytes(LINE + LINE);
   const events: HistoryEvent[] = [];
   for (let offset = 0; offset < whole.length; offset += place.length) {
-    const piece = whole.subarray(offset, offset + place.length);
-    place.set(piece);
-    events.push(...reader.push(place.subarray(0, piece.length)).events);
+    const segment = whole.subarray(offset, offset + place.length);
+    place.set(segment);
+    events.push(...reader.push(place.subarray(0, segment.length)).events);
   }
   expect(events).toEqual([EVENT, EVENT]);
 });

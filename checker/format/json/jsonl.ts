@@ -1,6 +1,6 @@
 import type { EventType, HistoryEvent, Json } from '../../history/history.ts';
-import { shown } from '../entries.ts';
-import { DEPTH_MAX, isDeeper, isExact, MANY_DIGITS } from './json-value.ts';
+import { formatValue } from '../entries.ts';
+import { DEPTH_MAX, exceedsDepth, isExact, MANY_DIGITS } from './json-value.ts';
 
 /** The line length limit, which bounds a reader's buffer. No real event is this large. */
 export const LINE_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -36,20 +36,20 @@ export class JsonlReader {
     let start = 0;
     for (;;) {
       const end = chunk.indexOf(NEWLINE, start);
-      const piece = chunk.subarray(start, end < 0 ? chunk.length : end);
-      if (this.#partialBytes + piece.length > LINE_BYTES_MAX) {
+      const segment = chunk.subarray(start, end < 0 ? chunk.length : end);
+      if (this.#partialBytes + segment.length > LINE_BYTES_MAX) {
         const message = `the line is longer than ${LINE_BYTES_MAX} bytes, expected one event`;
         return { events, error: { line: this.#line, message } };
       }
       if (end < 0) {
-        if (piece.length > 0) {
+        if (segment.length > 0) {
           // `Buffer.slice` would share the memory instead of copying it.
-          this.#partial.push(new Uint8Array(piece));
-          this.#partialBytes += piece.length;
+          this.#partial.push(new Uint8Array(segment));
+          this.#partialBytes += segment.length;
         }
         return { events };
       }
-      const parsed = parseLine(this.#decoder, this.#complete(piece));
+      const parsed = parseLine(this.#decoder, this.#complete(segment));
       if (typeof parsed === 'string')
         return { events, error: { line: this.#line, message: parsed } };
       if (parsed !== undefined) events.push(parsed);
@@ -65,15 +65,15 @@ export class JsonlReader {
     return { events: typeof parsed === 'object' ? [parsed] : [], torn: parsed !== undefined };
   }
 
-  #complete(piece: Uint8Array): Uint8Array {
-    if (this.#partialBytes === 0) return piece;
-    const whole = new Uint8Array(this.#partialBytes + piece.length);
+  #complete(segment: Uint8Array): Uint8Array {
+    if (this.#partialBytes === 0) return segment;
+    const whole = new Uint8Array(this.#partialBytes + segment.length);
     let offset = 0;
     for (const part of this.#partial) {
       whole.set(part, offset);
       offset += part.length;
     }
-    whole.set(piece, offset);
+    whole.set(segment, offset);
     this.#partial = [];
     this.#partialBytes = 0;
     return whole;
@@ -140,7 +140,7 @@ export function parseLine(
   }
   const fields = value as Readonly<Record<string, Json | undefined>>;
   // Deep nesting would overflow the stack of the functions that traverse the value.
-  if (isDeeper(fields as Json, DEPTH_MAX + 1)) {
+  if (exceedsDepth(fields as Json, DEPTH_MAX + 1)) {
     return `values are nested more than ${DEPTH_MAX} levels deep`;
   }
   const inexact = MANY_DIGITS.test(text) ? findInexact(text) : undefined;
@@ -178,7 +178,7 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
   const { index, time, type, process, f, key, value, node } = fields as Fields;
   const { intended, applied, error, servedBy, term, appliedIndex } = fields as Fields;
   const wrong = (field: string, expected: string): string =>
-    `"${field}" is ${shown(fields[field])}, expected ${expected}`;
+    `"${field}" is ${formatValue(fields[field])}, expected ${expected}`;
   if (!isInteger(index) || index < 0) return wrong('index', 'a non-negative integer');
   if (typeof time !== 'number') return wrong('time', 'a number of nanoseconds');
   if (!isEventType(type)) return wrong('type', 'invoke, ok, fail or info');
@@ -214,16 +214,16 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 type Fields = Readonly<Partial<Record<keyof HistoryEvent, Json>>>;
 
-interface Named {
+interface TypeByName {
   readonly string: string;
   readonly number: number;
   readonly boolean: boolean;
 }
 
-function isOptional<T extends keyof Named>(
+function isOptional<T extends keyof TypeByName>(
   value: Json | undefined,
   type: T,
-): value is Named[T] | undefined {
+): value is TypeByName[T] | undefined {
   return value === undefined || typeof value === type;
 }
 

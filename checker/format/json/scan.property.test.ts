@@ -5,7 +5,7 @@ import { Pairing, type Json, type Operation } from '../../history/history.ts';
 import { canonicalJson, isArray } from '../../history/json.ts';
 import { columnsOf, Cursor, type Columns } from '../../history/table.ts';
 import { generateHistory, mulberry32 } from '../../testing/generate.ts';
-import { runs } from '../../testing/runs.ts';
+import { scaleRuns } from '../../testing/runs.ts';
 import { JsonlReader, writeJsonlLine, type LineError } from './jsonl.ts';
 import { HistoryScanner } from './scan.ts';
 
@@ -71,7 +71,7 @@ function style(random: Random): Style {
   };
 }
 
-function written(random: Random, style: Style, json: Json): string {
+function serialize(random: Random, style: Style, json: Json): string {
   const space = (): string => pick(random, style.space);
   const isOdd = (): boolean => random() < style.oddity;
   if (typeof json === 'string') {
@@ -91,7 +91,7 @@ function written(random: Random, style: Style, json: Json): string {
   }
   if (json === null || typeof json !== 'object') return JSON.stringify(json);
   if (isArray(json)) {
-    const elements = json.map((each) => space() + written(random, style, each) + space());
+    const elements = json.map((each) => space() + serialize(random, style, each) + space());
     return `[${elements.join(',') || space()}]`;
   }
   return object(random, style, Object.entries(json));
@@ -105,8 +105,8 @@ function object(
   const space = (): string => pick(random, style.space);
   const texts = members.map(
     ([name, member]) =>
-      `${space()}${written(random, style, name)}${space()}:${space()}` +
-      `${written(random, style, member)}${space()}`,
+      `${space()}${serialize(random, style, name)}${space()}:${space()}` +
+      `${serialize(random, style, member)}${space()}`,
   );
   return `{${texts.join(',') || space()}}`;
 }
@@ -191,19 +191,19 @@ function historyText(random: Random): string {
 }
 
 /** Changes, inserts or deletes a few random bytes. */
-function mutated(random: Random, bytes: Uint8Array): Uint8Array {
-  const pieces = [...bytes];
+function mutate(random: Random, bytes: Uint8Array): Uint8Array {
+  const chunkList = [...bytes];
   for (let i = below(random, 3); i >= 0; i--) {
-    const at = below(random, pieces.length + 1);
-    const there = pieces[at] ?? 0;
+    const at = below(random, chunkList.length + 1);
+    const there = chunkList[at] ?? 0;
     if (there >= 0x30 && there <= 0x39 && random() < 0.8) {
-      pieces[at] = 0x30 + below(random, 10);
+      chunkList[at] = 0x30 + below(random, 10);
       continue;
     }
     const byte = random() < 0.5 ? below(random, 256) : pick(random, [...bytes, 0x22, 0x30, 0x0a]);
-    pieces.splice(at, below(random, 2), ...(random() < 0.8 ? [byte] : []));
+    chunkList.splice(at, below(random, 2), ...(random() < 0.8 ? [byte] : []));
   }
-  return Uint8Array.from(pieces);
+  return Uint8Array.from(chunkList);
 }
 
 function chunks(random: Random, bytes: Uint8Array): readonly Uint8Array[] {
@@ -219,10 +219,10 @@ interface Outcome {
 }
 
 /** Reads the chunks with the general parser. */
-function general(pieces: readonly Uint8Array[]): Outcome {
+function parseGenerally(chunkList: readonly Uint8Array[]): Outcome {
   const reader = new JsonlReader();
   const pairing = new Pairing();
-  for (const last of [undefined, ...pieces.toReversed()].toReversed()) {
+  for (const last of [undefined, ...chunkList.toReversed()].toReversed()) {
     const lines = last === undefined ? reader.end() : reader.push(last);
     for (const event of lines.events) {
       const error = pairing.add(event);
@@ -236,24 +236,24 @@ function general(pieces: readonly Uint8Array[]): Outcome {
   throw new Error('unreachable: the loop returns at the end of the input');
 }
 
-function scanned(
-  pieces: readonly Uint8Array[],
+function scan(
+  chunkList: readonly Uint8Array[],
   isShared: boolean,
 ): Outcome & { readonly columns?: Columns } {
   const scanner = new HistoryScanner({ isShared });
   // All chunks share one buffer, so the scanner must not keep references to it.
-  const place = new Uint8Array(Math.max(0, ...pieces.map((piece) => piece.length)));
+  const place = new Uint8Array(Math.max(0, ...chunkList.map((chunk) => chunk.length)));
   let error = undefined;
-  for (const piece of pieces) {
+  for (const chunk of chunkList) {
     place.fill(0x7b);
-    place.set(piece);
-    error ??= scanner.push(place.subarray(0, piece.length));
+    place.set(chunk);
+    error ??= scanner.push(place.subarray(0, chunk.length));
   }
   const result = error === undefined ? scanner.finish() : { ok: false as const, error };
   if (!result.ok) {
-    const { type, ...told } = result.error;
-    expect(type).toBe('code' in told ? 'history' : 'line');
-    return { error: told, operations: [], rest: null };
+    const { type, ...details } = result.error;
+    expect(type).toBe('code' in details ? 'history' : 'line');
+    return { error: details, operations: [], rest: null };
   }
   const { columns, ...others } = result.history;
   const failed = columns.refused === undefined ? [] : objects(columns.refused);
@@ -282,10 +282,10 @@ function text(operation: Operation): string {
 }
 
 /** Asserts that the scanner and the general parser agree, and returns the kind of outcome. */
-function compared(random: Random, bytes: Uint8Array): string {
-  const pieces = chunks(random, bytes);
-  const expected = general(pieces);
-  const found = scanned(pieces, random() < 0.5);
+function compareParsers(random: Random, bytes: Uint8Array): string {
+  const chunkList = chunks(random, bytes);
+  const expected = parseGenerally(chunkList);
+  const found = scan(chunkList, random() < 0.5);
   expect(found.error).toEqual(expected.error);
   expect(found.operations.map(text)).toEqual(expected.operations.map(text));
   expect(canonicalJson(found.rest)).toBe(canonicalJson(expected.rest));
@@ -302,11 +302,14 @@ function compared(random: Random, bytes: Uint8Array): string {
 }
 
 /** Counts the outcomes over a range of seeds. */
-function outcomes(seeds: number, bytesOf: (random: Random) => Uint8Array): Record<string, number> {
+function countOutcomes(
+  seeds: number,
+  bytesOf: (random: Random) => Uint8Array,
+): Record<string, number> {
   const counts: Record<string, number> = {};
   for (let seed = 0; seed < seeds; seed++) {
     const random = mulberry32(seed);
-    const kind = attempt(seed, () => compared(random, bytesOf(random)));
+    const kind = attempt(seed, () => compareParsers(random, bytesOf(random)));
     counts[kind] = (counts[kind] ?? 0) + 1;
   }
   return counts;
@@ -324,18 +327,20 @@ const ERRORS = [
 ];
 
 test('HistoryScanner matches the general parser on random histories in many styles', () => {
-  const counts = outcomes(runs(5000), (random) => new TextEncoder().encode(historyText(random)));
+  const counts = countOutcomes(scaleRuns(5000), (random) =>
+    new TextEncoder().encode(historyText(random)),
+  );
   expect(Object.keys(counts).toSorted()).toEqual(['ok', ...ERRORS].toSorted());
-  expect(Math.min(...Object.values(counts))).toBeGreaterThan(runs(5));
-  expect(counts['ok']).toBeGreaterThan(runs(1000));
+  expect(Math.min(...Object.values(counts))).toBeGreaterThan(scaleRuns(5));
+  expect(counts['ok']).toBeGreaterThan(scaleRuns(1000));
 });
 
 test('HistoryScanner matches the general parser on randomly corrupted bytes', () => {
-  const counts = outcomes(runs(6000), (random) =>
-    mutated(random, new TextEncoder().encode(historyText(random))),
+  const counts = countOutcomes(scaleRuns(6000), (random) =>
+    mutate(random, new TextEncoder().encode(historyText(random))),
   );
   expect(Object.keys(counts).toSorted()).toEqual(['ok', ...ERRORS].toSorted());
-  expect(counts['ok']).toBeGreaterThan(runs(500));
+  expect(counts['ok']).toBeGreaterThan(scaleRuns(500));
 });
 
 test.each(['register', 'cas-register', 'kv'] as const)(
@@ -345,7 +350,7 @@ test.each(['register', 'cas-register', 'kv'] as const)(
     const options = { seed: 7, model, operations: 6000, processes: 20, keys: 5, values: 9 };
     const events = generateHistory({ ...options, crashRate: 0.05, hasAppends: true });
     const bytes = new TextEncoder().encode(events.map(writeJsonlLine).join(''));
-    expect(compared(random, bytes)).toBe('ok');
+    expect(compareParsers(random, bytes)).toBe('ok');
   },
 );
 

@@ -16,7 +16,7 @@ function bytes(text: string): Uint8Array {
 }
 
 /** Returns the number of lines that needed the general parser. */
-function parsed(lines: readonly string[]): number {
+function countSlowLines(lines: readonly string[]): number {
   vi.mocked(parseLine).mockClear();
   const scanner = new HistoryScanner();
   expect(scanner.push(bytes(lines.join('')))).toBeUndefined();
@@ -31,7 +31,7 @@ test('typical recorder output takes the fast path', () => {
   for (const model of ['register', 'cas-register', 'kv'] as const) {
     const options = { seed: 1, model, operations: 500, processes: 5, keys: 3, crashRate: 0.02 };
     const events = generateHistory({ ...options, hasAppends: true });
-    expect(parsed(events.map(writeJsonlLine))).toBe(0);
+    expect(countSlowLines(events.map(writeJsonlLine))).toBe(0);
   }
 });
 
@@ -58,7 +58,7 @@ test.each([
     OK.replace('{', '{"servedBy":"n2","applied":false,"intended":1,'),
   ],
 ])('lines with %s take the fast path', (_, line) => {
-  expect(parsed([INVOKE, line])).toBe(0);
+  expect(countSlowLines([INVOKE, line])).toBe(0);
 });
 
 test.each([
@@ -72,7 +72,7 @@ test.each([
   ['numbers of many digits', OK.replace('null', '9007199254740991')],
   ['deeply nested arrays', OK.replace('null', `${'['.repeat(20)}${']'.repeat(20)}`)],
 ])('the general parser reads lines with %s', (_, line) => {
-  expect(parsed([INVOKE, line])).toBe(1);
+  expect(countSlowLines([INVOKE, line])).toBe(1);
 });
 
 test.each([

@@ -1,12 +1,12 @@
-import { ColumnPairing, FOLLOWS, type ColumnHistory } from '../../history/column-pairing.ts';
+import { ColumnPairing, ACCEPTED, type ColumnHistory } from '../../history/column-pairing.ts';
 import type { HistoryError } from '../../history/history-error.ts';
 import type { Fields } from '../../history/json.ts';
 import { UNKNOWN } from './json-bytes.ts';
-import { F, FAIL, INDEX, OWN_NAMES, PROCESS, TIME, TYPE, VALUE } from './json-fields.ts';
+import { F, FAIL, INDEX, NATIVE_FIELD_BITS, PROCESS, TIME, TYPE, VALUE } from './json-fields.ts';
 import { addLine, LineScanner } from './json-line.ts';
 import { LINE_BYTES_MAX, parseLine, type LineError } from './jsonl.ts';
-import { bitOf, OtherNames } from './other-names.ts';
-import { ignoredField, isOverriding } from '../strict-jsonl.ts';
+import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
+import { findIgnoredField, isOverriding } from '../strict-jsonl.ts';
 
 /** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
@@ -58,12 +58,12 @@ export class HistoryScanner {
   /** The incomplete last line of the previous chunk. */
   #partial = new Uint8Array(1024);
   #partialBytes = 0;
-  readonly #others = new OtherNames();
+  readonly #others = new UnknownFieldNames();
   readonly #objection: ((fields: Fields) => string | undefined) | undefined;
   /** Whether the last line was a complete event with an alias. Such a line is not torn. */
   #isRefused = false;
   /** Bits of `LineScanner.names` for fields that need no check by `#objection`. */
-  #harmless = OWN_NAMES;
+  #harmless = NATIVE_FIELD_BITS;
   /** For each blank line, the position of the next event. */
   readonly #blanks: number[] = [];
   /** The size of the latest sequence of blank lines. */
@@ -73,7 +73,7 @@ export class HistoryScanner {
     const { isShared = false, bytesExpected = 0, refusesAliases = false } = options;
     this.#pairing = new ColumnPairing(isShared, bytesExpected / OPERATION_BYTES);
     this.#scanner = new LineScanner(this.#pairing.values, this.#others, true);
-    this.#objection = refusesAliases ? (fields) => this.#objectionToAlias(fields) : undefined;
+    this.#objection = refusesAliases ? (fields) => this.#rejectAlias(fields) : undefined;
   }
 
   /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
@@ -120,15 +120,15 @@ export class HistoryScanner {
   readonly #lineOf = (position: number): number =>
     position + 1 + this.#blanks.findLastIndex((next) => next <= position) + 1;
 
-  #hold(piece: Uint8Array): ScanError | undefined {
-    const length = this.#partialBytes + piece.length;
+  #hold(chunk: Uint8Array): ScanError | undefined {
+    const length = this.#partialBytes + chunk.length;
     if (length > LINE_BYTES_MAX) return this.#tooLong();
     if (length >= this.#partial.length) {
       const grown = new Uint8Array(2 * length + 1);
       grown.set(this.#partial.subarray(0, this.#partialBytes));
       this.#partial = grown;
     }
-    this.#partial.set(piece, this.#partialBytes);
+    this.#partial.set(chunk, this.#partialBytes);
     this.#partialBytes = length;
     return undefined;
   }
@@ -195,11 +195,11 @@ export class HistoryScanner {
     if (next === UNKNOWN || (line.seen & REQUIRED) !== REQUIRED) return UNKNOWN;
     if (line.index !== pairing.position) return UNKNOWN;
     if (this.#objection !== undefined && !this.#isHarmless(line)) return UNKNOWN;
-    return addLine(pairing, line, bytes) === FOLLOWS ? next : UNKNOWN;
+    return addLine(pairing, line, bytes) === ACCEPTED ? next : UNKNOWN;
   }
 
-  #objectionToAlias(fields: Fields): string | undefined {
-    const name = ignoredField(fields);
+  #rejectAlias(fields: Fields): string | undefined {
+    const name = findIgnoredField(fields);
     this.#isRefused = name !== undefined;
     return (
       name &&
@@ -211,7 +211,7 @@ export class HistoryScanner {
   #isHarmless({ names, type, applied }: LineScanner): boolean {
     if ((names & ~this.#harmless) !== 0) {
       for (const number of this.#others.fields.keys()) {
-        if (!isOverriding(this.#others.name(number))) this.#harmless |= bitOf(number);
+        if (!isOverriding(this.#others.name(number))) this.#harmless |= unknownFieldBit(number);
       }
     }
     return (names & ~this.#harmless) === 0 && (type !== FAIL || applied === 1);

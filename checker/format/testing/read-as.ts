@@ -3,7 +3,7 @@ import { Matching, type HistoryEvent } from '../../history/history.ts';
 import { openHistory, type FormatName, type ReadOptions } from '../formats.ts';
 import type { ReadError } from '../history-reader.ts';
 
-export interface ReadAs {
+export interface ReadResult {
   readonly events: readonly HistoryEvent[];
   readonly lines: readonly number[];
   readonly error: ReadError | undefined;
@@ -15,8 +15,8 @@ export function readAs(
   format: FormatName,
   text: string | Uint8Array,
   options: ReadOptions = {},
-  places: readonly number[] = [],
-): ReadAs {
+  offsets: readonly number[] = [],
+): ReadResult {
   const bytes = typeof text === 'string' ? new TextEncoder().encode(text) : text;
   const events: HistoryEvent[] = [];
   const matching = new Matching({ began: () => 0, ended: () => {}, nemesis: () => {} });
@@ -26,7 +26,7 @@ export function readAs(
     return error;
   };
   const reader = openHistory(format, options, { add });
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
+  const ends = [...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   ends.sort((a, b) => a - b);
   let error: ReadError | undefined;
   for (const [i, end] of ends.entries())

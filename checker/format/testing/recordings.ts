@@ -4,7 +4,7 @@ import { generateHistory, mulberry32 } from '../../testing/generate.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 
 /** A seeded random source: the same seed gives the same file. */
-export class Dice {
+export class SeededRandom {
   readonly random: () => number;
 
   constructor(seed: number) {
@@ -50,7 +50,7 @@ export interface Recording {
 }
 
 /** Maps numbers to realistic values that stay distinct in every notation. */
-const VALUES: readonly ((n: number) => Json)[] = [
+const VALUE_STYLES: readonly ((n: number) => Json)[] = [
   (n) => n,
   (n) => n,
   (n) => -n * 1000,
@@ -68,9 +68,21 @@ const VALUES: readonly ((n: number) => Json)[] = [
   (n) => `2026-03-0${n}`,
 ];
 /** The models that treat values as opaque, so that values can be substituted. */
-const NAMED = ['register', 'cas-register', 'queue', 'unordered-queue', 'stack', 'set'];
-const KEYED = ['register', 'cas-register', 'kv'];
-export const RECORDED_MODELS: readonly string[] = [...NAMED, 'kv', 'counter', 'mutex'];
+const OPAQUE_VALUE_MODELS = [
+  'register',
+  'cas-register',
+  'queue',
+  'unordered-queue',
+  'stack',
+  'set',
+];
+const KEYED_MODELS = ['register', 'cas-register', 'kv'];
+export const RECORDED_MODELS: readonly string[] = [
+  ...OPAQUE_VALUE_MODELS,
+  'kv',
+  'counter',
+  'mutex',
+];
 
 export interface RecordOptions {
   readonly seed: number;
@@ -82,32 +94,35 @@ export interface RecordOptions {
 
 /** Generates the history of a few clients, including failed and indeterminate operations. */
 export function record({ seed, model, operations, changes }: RecordOptions): Recording {
-  const dice = new Dice(seed);
+  const dice = new SeededRandom(seed);
   const common = { seed, operations, processes: 1 + dice.below(4), values: 4 } as const;
   const more = { crashRate: dice.pick([0, 0.1, 0.3]), isCasObserved: dice.chance(0.5) };
-  const keys = KEYED.includes(model) && dice.chance(0.7) ? 1 + dice.below(3) : 0;
+  const keys = KEYED_MODELS.includes(model) && dice.chance(0.7) ? 1 + dice.below(3) : 0;
   const simulated =
     keys > 0
       ? generateHistory({ ...common, ...more, keys, model: model as 'kv' })
       : simulateEvents({ ...common, ...more, model });
-  const valueOf = NAMED.includes(model) || model === 'kv' ? dice.pick(VALUES) : VALUES[0];
-  const events = exchanged(simulated, changes, dice).map((event) => ({
+  const valueOf =
+    OPAQUE_VALUE_MODELS.includes(model) || model === 'kv'
+      ? dice.pick(VALUE_STYLES)
+      : VALUE_STYLES[0];
+  const events = corruptResults(simulated, changes, dice).map((event) => ({
     ...event,
-    value: renamed(event.value, defined(valueOf, 'a way to name values')),
+    value: substituteValues(event.value, defined(valueOf, 'a way to name values')),
   }));
-  return { model, events, calls: callsOf(events, dice) };
+  return { model, events, calls: toCalls(events, dice) };
 }
 
-function renamed(value: Json, valueOf: (n: number) => Json): Json {
+function substituteValues(value: Json, valueOf: (n: number) => Json): Json {
   if (typeof value === 'number') return valueOf(value);
-  return Array.isArray(value) ? value.map((each: Json) => renamed(each, valueOf)) : value;
+  return Array.isArray(value) ? value.map((each: Json) => substituteValues(each, valueOf)) : value;
 }
 
 /** Replaces the results of some reads and removals with those of others. */
-function exchanged(
+function corruptResults(
   events: readonly HistoryEvent[],
   changes: number,
-  dice: Dice,
+  dice: SeededRandom,
 ): readonly HistoryEvent[] {
   const all = [...events];
   const answers = all.filter(
@@ -120,7 +135,7 @@ function exchanged(
   return all;
 }
 
-function callsOf(events: readonly HistoryEvent[], dice: Dice): readonly Call[] {
+function toCalls(events: readonly HistoryEvent[], dice: SeededRandom): readonly Call[] {
   const calls: Call[] = [];
   const pending = new Map<HistoryEvent['process'], number>();
   let tick = 0;

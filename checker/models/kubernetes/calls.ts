@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { fieldsOf, isArray } from '../../history/json.ts';
-import { show, unknownFunction } from '../register.ts';
-import { word, type Word } from '../words.ts';
+import { show, unknownFunctionMessage } from '../register.ts';
+import { exampleOperation, type Word } from '../example-operation.ts';
 
 /** The fields of an operation that the model uses. */
 export type Call = Pick<Operation, 'f' | 'input' | 'output' | 'outcome' | 'applied'>;
@@ -18,7 +18,7 @@ export type Write = {
 };
 
 /** An object in a list response. */
-export type Stored = {
+export type StoredObject = {
   readonly name: string;
   readonly mod: number;
   readonly value: Json;
@@ -26,28 +26,38 @@ export type Stored = {
 };
 
 /** A watch event. A deletion has the value null, and a creation has `previous` 0. */
-export type WatchEvent = Stored & { readonly previous: number };
+export type WatchEvent = StoredObject & { readonly previous: number };
 
 const A = { name: 'a', mod: 7, value: 1 };
 const UPDATE = { ...A, value: 2 };
 
-export const WORDS: readonly Word[] = [
-  word(
+export const EXAMPLES: readonly Word[] = [
+  exampleOperation(
     'list',
     null,
     { revision: 8, objects: [A] },
     'all objects; mod is the revision of the last change',
   ),
-  word(
+  exampleOperation(
     'watch',
     { after: 5 },
     [{ ...A, previous: 0 }],
     'the next events; a null value is a deletion',
   ),
-  word('create', { name: 'a', value: 1 }, { revision: 7 }, 'succeeds if the object is absent'),
-  word('update', UPDATE, { revision: 9 }, 'succeeds if the last change was in revision mod'),
+  exampleOperation(
+    'create',
+    { name: 'a', value: 1 },
+    { revision: 7 },
+    'succeeds if the object is absent',
+  ),
+  exampleOperation(
+    'update',
+    UPDATE,
+    { revision: 9 },
+    'succeeds if the last change was in revision mod',
+  ),
   {
-    ...word(
+    ...exampleOperation(
       'update',
       UPDATE,
       { revision: 9, objects: [] },
@@ -55,26 +65,31 @@ export const WORDS: readonly Word[] = [
     ),
     isObservation: true,
   },
-  word('delete', { name: 'a', mod: 9 }, { revision: 10 }, 'has the same precondition as update'),
-  word('grant', 2, '71', 'a lease of 2 s, for writes with "lease" and "expires"'),
-  word('revoke', '71', { revision: 11 }, 'deletes the objects of this lease'),
+  exampleOperation(
+    'delete',
+    { name: 'a', mod: 9 },
+    { revision: 10 },
+    'has the same precondition as update',
+  ),
+  exampleOperation('grant', 2, '71', 'a lease of 2 s, for writes with "lease" and "expires"'),
+  exampleOperation('revoke', '71', { revision: 11 }, 'deletes the objects of this lease'),
 ];
 
-type Test = (value: Json | undefined) => boolean;
+type Validator = (value: Json | undefined) => boolean;
 
-const anything: Test = () => true;
-const given: Test = (value) => value !== undefined;
-const notNull: Test = (value) => given(value) && value !== null;
-const text: Test = (value) => typeof value === 'string';
-const whole: Test = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
-const revision: Test = (value) => whole(value) && value !== 0;
-const lease: Test = (value) => value === undefined || text(value);
+const anything: Validator = () => true;
+const given: Validator = (value) => value !== undefined;
+const notNull: Validator = (value) => given(value) && value !== null;
+const text: Validator = (value) => typeof value === 'string';
+const whole: Validator = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+const revision: Validator = (value) => whole(value) && value !== 0;
+const lease: Validator = (value) => value === undefined || text(value);
 
-function record(tests: Readonly<Record<string, Test>>): Test {
+function record(tests: Readonly<Record<string, Validator>>): Validator {
   return (value) => Object.entries(tests).every(([name, test]) => test(fieldsOf(value)[name]));
 }
 
-function array(test: Test): Test {
+function array(test: Validator): Validator {
   return (value) => value !== undefined && isArray(value) && value.every(test);
 }
 
@@ -82,7 +97,7 @@ const STORED = { name: text, mod: revision, value: notNull, lease };
 const LISTED = record({ revision, objects: array(record(STORED)) });
 const DONE = record({ revision });
 
-const SHAPES: ReadonlyMap<string, readonly [input: Test, output: Test]> = new Map([
+const SHAPES: ReadonlyMap<string, readonly [input: Validator, output: Validator]> = new Map([
   ['list', [anything, LISTED]],
   [
     'watch',
@@ -102,11 +117,11 @@ export function isWrite(f: string): boolean {
 }
 
 /** Implements `Model.malformed`. A call that passes has values of the types above. */
-export function malformedCall({ f, input, output, outcome, applied }: Call): string | undefined {
+export function validateCall({ f, input, output, outcome, applied }: Call): string | undefined {
   const shape = SHAPES.get(f);
-  const example = WORDS.find((one) => one.f === f);
+  const example = EXAMPLES.find((one) => one.f === f);
   if (shape === undefined || example === undefined) {
-    return unknownFunction('kubernetes', FUNCTIONS, { f });
+    return unknownFunctionMessage('kubernetes', FUNCTIONS, { f });
   }
   const [isInput, isOutput] = shape;
   if (!isInput(input)) {

@@ -1,6 +1,6 @@
 import type { Json } from '../../history/history.ts';
 import { fieldsOf, listOf } from '../../history/json.ts';
-import { type Call, isWrite, type Stored, type WatchEvent, type Write } from './calls.ts';
+import { type Call, isWrite, type StoredObject, type WatchEvent, type Write } from './calls.ts';
 
 /** An inclusive range of revisions in which an object did not change. */
 export interface Span {
@@ -32,50 +32,50 @@ export interface Facts<C extends Call = Call> {
 }
 
 /** Extracts the observations of a well-formed call. */
-export function factsOf<C extends Call>(call: C): Facts<C> {
-  const { revision, spans, write, watch } = toldBy(call);
+export function extractFacts<C extends Call>(call: C): Facts<C> {
+  const { revision, spans, write, watch } = observeCall(call);
   const oldest = spans.reduce(
     (least, { from }) => Math.min(least, from),
     watch?.after ?? revision ?? Infinity,
   );
-  return { call, revision, oldest, spans: spans.map(uniform), write, watch };
+  return { call, revision, oldest, spans: spans.map(normalizeSpan), write, watch };
 }
 
 /** Gives all spans the same fields in the same order, which makes comparing them faster. */
-function uniform({ name, from, to, mod, value, lease, previous, isReplaced }: Span): Span {
+function normalizeSpan({ name, from, to, mod, value, lease, previous, isReplaced }: Span): Span {
   return { name, from, to, mod, value, lease, previous, isReplaced };
 }
 
-type Told = Omit<Facts, 'call' | 'oldest'>;
+type Observations = Omit<Facts, 'call' | 'oldest'>;
 
-function toldBy(call: Call): Told {
+function observeCall(call: Call): Observations {
   const { f, input, output, outcome, applied } = call;
   const write = input as Write;
   if (outcome === 'info' || f === 'grant') {
     return isWrite(f) ? { spans: [], write } : { spans: [] };
   }
-  if (f === 'watch') return watched(call);
+  if (f === 'watch') return observeWatch(call);
   const revision = Number(fieldsOf(output)['revision']);
   if (f === 'revoke') return { revision, spans: [] };
   if (f === 'list' || !applied) {
-    const objects = listOf(fieldsOf(output)['objects']) as readonly Stored[];
+    const objects = listOf(fieldsOf(output)['objects']) as readonly StoredObject[];
     const spans = objects.map(({ name, mod, value, lease }): Span => {
       return { name, mod, value, lease, from: mod, to: revision };
     });
-    if (!applied && spans.length === 0) spans.push(absent(write.name, revision));
+    if (!applied && spans.length === 0) spans.push(absentSpan(write.name, revision));
     return { revision, spans };
   }
   const value = f === 'delete' ? null : (write.value ?? null);
   const event = { ...write, value, mod: revision, previous: write.mod ?? 0 };
-  return { revision, write, spans: around(event, { from: revision - 1, to: revision }) };
+  return { revision, write, spans: spansAround(event, { from: revision - 1, to: revision }) };
 }
 
-export function absent(name: string, revision: number): Span {
-  return uniform({ name, mod: 0, from: revision, to: revision });
+export function absentSpan(name: string, revision: number): Span {
+  return normalizeSpan({ name, mod: 0, from: revision, to: revision });
 }
 
 /** A watch proves that nothing changed between its events, but nothing about later revisions. */
-function watched(call: Call): Told {
+function observeWatch(call: Call): Observations {
   const after = Number(fieldsOf(call.input)['after']);
   const events = call.output as readonly WatchEvent[];
   const revision = events.at(-1)?.mod;
@@ -83,14 +83,14 @@ function watched(call: Call): Told {
     its.flatMap((event, i) => {
       const next = its[i + 1];
       const to = next === undefined ? (revision ?? event.mod) : next.mod - 1;
-      return around(event, { from: its[i - 1]?.mod ?? after, to });
+      return spansAround(event, { from: its[i - 1]?.mod ?? after, to });
     }),
   );
   return { revision, spans, watch: { after, events } };
 }
 
 /** Returns the spans before and after an event, which is the object's only change in the range. */
-function around(event: WatchEvent, { from, to }: Pick<Span, 'from' | 'to'>): readonly Span[] {
+function spansAround(event: WatchEvent, { from, to }: Pick<Span, 'from' | 'to'>): readonly Span[] {
   const { name, mod, value, lease, previous } = event;
   return [
     { name, mod: previous, from: previous === 0 ? from : previous, to: mod - 1, isReplaced: true },

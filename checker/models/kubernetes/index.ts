@@ -2,10 +2,10 @@ import type { Json } from '../../history/history.ts';
 import { canonicalJson, listOf } from '../../history/json.ts';
 import { type Model, REJECTED } from '../model.ts';
 import { show } from '../register.ts';
-import { describeCall } from '../wording.ts';
-import { explain } from './breach.ts';
-import { type Call, FUNCTIONS, isWrite, malformedCall, WORDS } from './calls.ts';
-import { factsOf } from './facts.ts';
+import { describeCall } from '../describe.ts';
+import { explain } from './violation.ts';
+import { type Call, FUNCTIONS, isWrite, validateCall, EXAMPLES } from './calls.ts';
+import { extractFacts } from './facts.ts';
 import { Ledger } from './ledger.ts';
 
 /**
@@ -23,20 +23,20 @@ export const kubernetes: Model = {
   name: 'kubernetes',
   about: 'objects with revisions: lists, watches, conditional writes and leases',
   functions: FUNCTIONS,
-  words: WORDS,
+  words: EXAMPLES,
   initial: [],
-  malformed: malformedCall,
+  malformed: validateCall,
   step(state, operation) {
-    if (saysNothing(operation)) return state;
-    if (ledgerOf(state).check(factsOf(operation)) !== undefined) return REJECTED;
+    if (isNoOp(operation)) return state;
+    if (buildLedger(state).check(extractFacts(operation)) !== undefined) return REJECTED;
     return [...textsOf(state), textOf(operation)].toSorted();
   },
   replay() {
     const ledger = new Ledger();
     return {
       apply(operation) {
-        if (saysNothing(operation)) return true;
-        const facts = factsOf(callOf(operation));
+        if (isNoOp(operation)) return true;
+        const facts = extractFacts(callOf(operation));
         if (ledger.check(facts) !== undefined) return false;
         ledger.add(facts);
         return true;
@@ -44,22 +44,22 @@ export const kubernetes: Model = {
       state: () => ledger.entries.map(({ call }) => textOf(call)).toSorted(),
     };
   },
-  isReadOnly: saysNothing,
+  isReadOnly: isNoOp,
   effectKey: textOf,
   describe: (operation) =>
     describeCall(operation, `${operation.applied ? '' : 'refused: '}${show(operation.output)}`),
   reportState: (state) => ({ revision: revisionOf(state) }),
   describeState: (state) => `revision ${revisionOf(state)}`,
   explainRejection(state, operation) {
-    const facts = factsOf(operation);
-    const breach = ledgerOf(state).check(facts);
+    const facts = extractFacts(operation);
+    const breach = buildLedger(state).check(facts);
     if (breach === undefined) return 'it violates no rule';
     return explain(breach, (who) => (who === facts ? 'it' : `an earlier ${who.call.f}`));
   },
 };
 
 /** A completed list or watch is not a no-op, because later responses must agree with it. */
-function saysNothing({ f, outcome }: Call): boolean {
+function isNoOp({ f, outcome }: Call): boolean {
   return f === 'grant' || (outcome === 'info' && !isWrite(f) && f !== 'revoke');
 }
 
@@ -75,12 +75,12 @@ function textsOf(state: Json): readonly string[] {
   return listOf(state) as readonly string[];
 }
 
-function ledgerOf(state: Json): Ledger {
+function buildLedger(state: Json): Ledger {
   const ledger = new Ledger();
-  for (const text of textsOf(state)) ledger.add(factsOf(JSON.parse(text) as Call));
+  for (const text of textsOf(state)) ledger.add(extractFacts(JSON.parse(text) as Call));
   return ledger;
 }
 
 function revisionOf(state: Json): number {
-  return ledgerOf(state).entries.reduce((most, { revision = 0 }) => Math.max(most, revision), 0);
+  return buildLedger(state).entries.reduce((most, { revision = 0 }) => Math.max(most, revision), 0);
 }

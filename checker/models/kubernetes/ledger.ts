@@ -1,8 +1,8 @@
 import type { Operation } from '../../history/history.ts';
-import type { Breach } from './breach.ts';
+import type { RuleViolation } from './violation.ts';
 import { Causes } from './causes.ts';
 import type { Facts } from './facts.ts';
-import { breachOf } from './rules.ts';
+import { findRuleViolation } from './rules.ts';
 
 /** The operations on a namespace, in linearization order. */
 export class Ledger {
@@ -10,9 +10,9 @@ export class Ledger {
   readonly causes: Causes = new Causes();
 
   /** Returns the violation that appending this operation would cause, if any. */
-  check(facts: Facts): Breach | undefined {
+  check(facts: Facts): RuleViolation | undefined {
     const { entries, causes } = this;
-    return breachOf(facts, { others: entries, earlier: entries, causes });
+    return findRuleViolation(facts, { others: entries, earlier: entries, causes });
   }
 
   add(facts: Facts): void {
@@ -22,7 +22,7 @@ export class Ledger {
 }
 
 /** The facts of an operation from a history, which include its real-time interval. */
-export type Recorded = Facts<Operation>;
+export type RecordedFacts = Facts<Operation>;
 
 /**
  * Checks operations in completion order and yields the result for each. It assumes only the
@@ -30,21 +30,21 @@ export type Recorded = Facts<Operation>;
  *
  * @param all - the whole history in invocation order; any operation may explain a change
  */
-export function* breachesOf(
-  checked: readonly Recorded[],
-  all: readonly Recorded[],
-): Generator<Breach | undefined, void> {
+export function* findRuleViolations(
+  checked: readonly RecordedFacts[],
+  all: readonly RecordedFacts[],
+): Generator<RuleViolation | undefined, void> {
   const completed = checked.filter(({ call }) => call.outcome === 'ok');
   const causes = new Causes();
-  const others: Recorded[] = [];
-  let begun = 0;
+  const others: RecordedFacts[] = [];
+  let invoked = 0;
   for (const one of completed.toSorted((a, b) => a.call.return - b.call.return)) {
-    for (let next = all[begun]; next !== undefined; next = all[++begun]) {
+    for (let next = all[invoked]; next !== undefined; next = all[++invoked]) {
       if (next.call.invoke > one.call.return) break;
       causes.add(next);
     }
     const earlier = others.filter(({ call }) => call.return < one.call.invoke);
-    yield breachOf(one, { others, earlier, causes });
+    yield findRuleViolation(one, { others, earlier, causes });
     others.push(one);
   }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkKey, findMalformed } from '../../check.ts';
 import type { Json, Operation } from '../../history/history.ts';
-import { RULES } from './breach.ts';
+import { RULES } from './violation.ts';
 import type { Call } from './calls.ts';
 import { kubernetes } from './index.ts';
 

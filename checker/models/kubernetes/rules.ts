@@ -1,9 +1,9 @@
 import { sameJson } from '../../history/json.ts';
 import { show } from '../register.ts';
-import { type Breach, type Statement, stating } from './breach.ts';
+import { type RuleViolation, type Statement, describeSpan } from './violation.ts';
 import type { Write } from './calls.ts';
 import type { Causes } from './causes.ts';
-import { absent, type Facts, type Span } from './facts.ts';
+import { absentSpan, type Facts, type Span } from './facts.ts';
 
 /** The operations that an operation is checked against. */
 export interface Context {
@@ -14,31 +14,34 @@ export interface Context {
 }
 
 /** Returns the first rule that an operation violates, alone or together with one other. */
-export function breachOf(one: Facts, { others, earlier, causes }: Context): Breach | undefined {
+export function findRuleViolation(
+  one: Facts,
+  { others, earlier, causes }: Context,
+): RuleViolation | undefined {
   const { revision, oldest } = one;
   if (revision === undefined) return undefined;
   const all = [one, ...others];
   // Only operations whose revision ranges overlap can contradict each other.
   const near = all.filter((other) => other.oldest <= revision && (other.revision ?? 0) >= oldest);
   return (
-    outOfOrder(one) ??
-    impossible(one) ??
-    wronglyRefused(one) ??
-    stale(one, earlier) ??
-    withAny(one, near, skipped) ??
-    withAny(one, near, sharedRevision) ??
-    withAny(one, all, outlived) ??
-    withAny(one, near, disagreeing) ??
-    invented(one, causes) ??
-    withAny(one, all, (a, b) => vanished(a, b, causes))
+    checkWatchOrder(one) ??
+    checkSelfConsistency(one) ??
+    checkRejectedWrite(one) ??
+    checkFreshness(one, earlier) ??
+    checkPairs(one, near, checkWatchComplete) ??
+    checkPairs(one, near, checkUniqueRevision) ??
+    checkPairs(one, all, checkRevokedLease) ??
+    checkPairs(one, near, checkSnapshotAgreement) ??
+    checkVersionCause(one, causes) ??
+    checkPairs(one, all, (a, b) => checkRemovalCause(a, b, causes))
   );
 }
 
-function withAny(
+function checkPairs(
   one: Facts,
   others: readonly Facts[],
-  rule: (a: Facts, b: Facts) => Breach | undefined,
-): Breach | undefined {
+  rule: (a: Facts, b: Facts) => RuleViolation | undefined,
+): RuleViolation | undefined {
   for (const other of others) {
     const breach = rule(one, other) ?? rule(other, one);
     if (breach !== undefined) return breach;
@@ -46,18 +49,24 @@ function withAny(
   return undefined;
 }
 
-function breaking(rule: Breach['rule'], ...statements: readonly Statement[]): Breach {
+function makeViolation(
+  rule: RuleViolation['rule'],
+  ...statements: readonly Statement[]
+): RuleViolation {
   return { rule, statements };
 }
 
-function outOfOrder(one: Facts): Breach | undefined {
+function checkWatchOrder(one: Facts): RuleViolation | undefined {
   if (one.watch === undefined) return undefined;
   const { after, events } = one.watch;
   const lastOf = new Map<string, number>();
   let last = after;
   for (const { name, mod } of events) {
-    const wrong = (how: string): Breach =>
-      breaking('ordered', [one, `delivered the change of ${show(name)} in revision ${mod} ${how}`]);
+    const wrong = (how: string): RuleViolation =>
+      makeViolation('ordered', [
+        one,
+        `delivered the change of ${show(name)} in revision ${mod} ${how}`,
+      ]);
     if (mod <= after) return wrong(`although it began after revision ${after}`);
     if (lastOf.get(name) === mod) return wrong('twice');
     // Events may share a revision, because a lease deletes all of its objects at once.
@@ -69,22 +78,22 @@ function outOfOrder(one: Facts): Breach | undefined {
 }
 
 /** Finds a version that is newer than the revision of its response, or a duplicate in a list. */
-function impossible(one: Facts): Breach | undefined {
+function checkSelfConsistency(one: Facts): RuleViolation | undefined {
   const { spans, call } = one;
   const early = spans.find(({ from, to }) => from > to);
-  if (early !== undefined) return breaking('snapshot', stating(one, early));
+  if (early !== undefined) return makeViolation('snapshot', describeSpan(one, early));
   if (call.f !== 'list') return undefined;
   const twice = spans.find((span) => spans.find(({ name }) => name === span.name) !== span);
-  return twice && breaking('snapshot', [one, `found ${show(twice.name)} twice`]);
+  return twice && makeViolation('snapshot', [one, `found ${show(twice.name)} twice`]);
 }
 
-function wronglyRefused(one: Facts): Breach | undefined {
+function checkRejectedWrite(one: Facts): RuleViolation | undefined {
   if (one.call.applied) return undefined;
   const { name, mod = 0 } = one.call.input as Write;
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
   if (expected === undefined) return undefined;
-  const [, found] = stating(one, expected);
-  return breaking(
+  const [, found] = describeSpan(one, expected);
+  return makeViolation(
     'guarded',
     [one, 'was rejected'],
     [one, `${found}, which satisfies its precondition`],
@@ -92,7 +101,7 @@ function wronglyRefused(one: Facts): Breach | undefined {
 }
 
 /** Revisions must follow real time. Only a watch may lag. */
-function stale(one: Facts, earlier: readonly Facts[]): Breach | undefined {
+function checkFreshness(one: Facts, earlier: readonly Facts[]): RuleViolation | undefined {
   const { revision = 0, watch, write } = one;
   if (watch !== undefined) return undefined;
   const found = write === undefined ? revision : revision - 1;
@@ -101,14 +110,14 @@ function stale(one: Facts, earlier: readonly Facts[]): Breach | undefined {
   const other = newer.find((each) => each.write !== undefined) ?? newer[0];
   if (other === undefined) return undefined;
   const did = other.write === undefined ? 'seen' : `changed ${show(other.write.name)} in`;
-  return breaking(
+  return makeViolation(
     other.revision === revision ? 'unique' : 'fresh',
     [one, `returned revision ${revision}`],
     [other, `had already ${did} revision ${other.revision}`],
   );
 }
 
-function skipped(one: Facts, other: Facts): Breach | undefined {
+function checkWatchComplete(one: Facts, other: Facts): RuleViolation | undefined {
   const { watch, revision = 0 } = one;
   if (watch === undefined) return undefined;
   const missed = other.spans.find(
@@ -120,26 +129,26 @@ function skipped(one: Facts, other: Facts): Breach | undefined {
       !watch.events.some((event) => event.mod === from && event.name === name),
   );
   if (missed === undefined) return undefined;
-  const says = `went from revision ${watch.after} to ${revision} without an event for ${show(missed.name)} in revision ${missed.from}`;
-  return breaking('complete', [one, says], stating(other, missed));
+  const text = `went from revision ${watch.after} to ${revision} without an event for ${show(missed.name)} in revision ${missed.from}`;
+  return makeViolation('complete', [one, text], describeSpan(other, missed));
 }
 
-function sharedRevision(one: Facts, other: Facts): Breach | undefined {
+function checkUniqueRevision(one: Facts, other: Facts): RuleViolation | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
-  return breaking(
+  return makeViolation(
     'unique',
     [one, `got revision ${one.revision}`],
     [other, 'got the same revision'],
   );
 }
 
-function outlived(one: Facts, revoke: Facts): Breach | undefined {
+function checkRevokedLease(one: Facts, revoke: Facts): RuleViolation | undefined {
   const { call, revision = Infinity } = revoke;
   if (call.f !== 'revoke') return undefined;
   const left = one.spans.find(({ lease, to }) => lease === call.input && to >= revision);
   if (left === undefined) return undefined;
-  return breaking('revoked', stating(one, left), [
+  return makeViolation('revoked', describeSpan(one, left), [
     revoke,
     `ended that lease by revision ${revision}`,
   ]);
@@ -150,18 +159,22 @@ function spansWith({ call, spans, revision }: Facts, objects: readonly Span[]): 
   if (call.f !== 'list' || revision === undefined) return spans;
   const all = [...spans];
   for (const { name } of objects) {
-    if (!all.some((span) => span.name === name)) all.push(absent(name, revision));
+    if (!all.some((span) => span.name === name)) all.push(absentSpan(name, revision));
   }
   return all;
 }
 
-function disagreeing(one: Facts, other: Facts): Breach | undefined {
+function checkSnapshotAgreement(one: Facts, other: Facts): RuleViolation | undefined {
   for (const b of spansWith(other, one.spans)) {
     for (const a of one.spans) {
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
       if (a.name !== b.name || isSameVersion(a, b)) continue;
       const areWrites = one.write !== undefined && other.write !== undefined;
-      return breaking(areWrites ? 'guarded' : 'snapshot', stating(one, a), stating(other, b));
+      return makeViolation(
+        areWrites ? 'guarded' : 'snapshot',
+        describeSpan(one, a),
+        describeSpan(other, b),
+      );
     }
   }
   return undefined;
@@ -178,16 +191,19 @@ function isOwnChange({ write }: Facts, { previous }: Span): boolean {
   return write !== undefined && previous !== undefined;
 }
 
-function invented(one: Facts, causes: Causes): Breach | undefined {
+function checkVersionCause(one: Facts, causes: Causes): RuleViolation | undefined {
   const span = one.spans.find(
     (each) => each.mod > 0 && !isOwnChange(one, each) && !causes.explainsVersion(each),
   );
   if (span === undefined) return undefined;
   const because = 'no write invoked by then could have created that version';
-  return { ...breaking('written', stating(one, span)), unexplained: { name: span.name, because } };
+  return {
+    ...makeViolation('written', describeSpan(one, span)),
+    unexplained: { name: span.name, because },
+  };
 }
 
-function vanished(one: Facts, other: Facts, causes: Causes): Breach | undefined {
+function checkRemovalCause(one: Facts, other: Facts, causes: Causes): RuleViolation | undefined {
   for (const gone of spansWith(other, one.spans)) {
     if (gone.mod > 0 || isOwnChange(other, gone)) continue;
     for (const present of one.spans) {
@@ -195,8 +211,8 @@ function vanished(one: Facts, other: Facts, causes: Causes): Breach | undefined 
       if (causes.explainsRemoval(present, gone.from)) continue;
       const because = 'no delete or lease expiry could have removed it';
       const isOneEvent = one === other && gone.previous !== undefined;
-      const before = isOneEvent ? [] : [stating(one, present)];
-      const breach = breaking('kept', ...before, stating(other, gone));
+      const before = isOneEvent ? [] : [describeSpan(one, present)];
+      const breach = makeViolation('kept', ...before, describeSpan(other, gone));
       return { ...breach, unexplained: { name: gone.name, because } };
     }
   }

@@ -1,36 +1,36 @@
 import { refutes } from '../anomaly.ts';
-import type { Context } from '../context.ts';
-import { type Core, coreOf } from '../core.ts';
-import type { Inference } from '../decide-levels.ts';
+import type { CheckContext } from '../context.ts';
+import { type CyclicSubgraph, extractCyclicSubgraph } from '../cyclic-subgraph.ts';
+import type { InferredDependencies } from '../decide-levels.ts';
 import { describeCycle } from '../describe-cycle.ts';
-import { Edges } from '../edges.ts';
-import { CycleFinder, type StepOf } from '../find-cycles.ts';
+import { DependencyEdges } from '../edges.ts';
+import { CycleFinder, type StepResolver } from '../find-cycles.ts';
 import { Findings } from '../findings.ts';
 import { ABORTED, CRASHED, valueAt } from '../history.ts';
-import { RULES } from '../levels.ts';
+import { LEVEL_RULES } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
-import type { Problem, Write } from '../search/problem.ts';
+import type { WriteOrderProblem, Write } from '../search/problem.ts';
 import { toProof } from '../search/proof.ts';
-import { HEAVY, type Task } from '../task.ts';
+import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
-import { orderAppends, type Orders } from './orders.ts';
-import { stepOf } from './steps.ts';
+import { orderAppends, type AppendOrders } from './orders.ts';
+import { resolveListStep } from './steps.ts';
 
 /** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
-export function* inferLists(context: Context, writes: WriteIndex): Task<Inference> {
+export function* inferLists(context: CheckContext, writes: WriteIndex): Task<InferredDependencies> {
   const { budget, findings, history, meter } = context;
   const orders = yield* orderAppends(context, writes);
-  const edges = new Edges(history.size, 2 * history.key.length + 4 * history.size);
+  const edges = new DependencyEdges(history.size, 2 * history.key.length + 4 * history.size);
   yield* addDependencies(context, orders, edges);
   yield* addTimeOrder(history, orders.happened, edges, meter);
-  const core = yield* coreOf(history, edges, meter);
+  const core = yield* extractCyclicSubgraph(history, edges, meter);
   const problem = core && (yield* findUnordered(context, core, orders));
   const hasSeenCrashed = history.outcome.some(
-    (its, i) => its === CRASHED && orders.happened[i] === 1,
+    (recorded, i) => recorded === CRASHED && orders.happened[i] === 1,
   );
-  const findStep: StepOf = (link) => stepOf(context, orders, link);
+  const findStep: StepResolver = (link) => resolveListStep(context, orders, link);
   return {
     core,
     stepOf: findStep,
@@ -41,7 +41,7 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
       }
       // Any serial order also orders the unread appends, but under snapshots their writers must not
       // overlap.
-      return problem !== undefined && RULES[level].isOfSnapshots === true;
+      return problem !== undefined && LEVEL_RULES[level].usesSnapshots === true;
     },
     *search(level, limit) {
       if (level === 'read-uncommitted') {
@@ -63,15 +63,15 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
 
 /** Builds the search problem for the keys with several unread appends in the cyclic subgraph. */
 function* findUnordered(
-  { history, meter }: Context,
-  { edges, numbers, rows: transactions }: Core,
-  { owner, unread }: Orders,
-): Task<Problem | undefined> {
+  { history, meter }: CheckContext,
+  { edges, numbers, rows: transactions }: CyclicSubgraph,
+  { owner, unread }: AppendOrders,
+): Task<WriteOrderProblem | undefined> {
   const groups: Write[][] = [];
   for (const [key, rows] of unread) {
     const group: Write[] = [];
     for (const row of rows) {
-      if (meter.spend(HEAVY)) yield;
+      if (meter.spend(HEAVY_STEP_COST)) yield;
       const writer = numbers[owner[row] as number] as number;
       if (writer < 0) continue;
       if (group.at(-1)?.writer === writer) group.pop();
@@ -96,15 +96,18 @@ function* findUnordered(
  * reads of aborted appends and excludes them from the order. So the level holds iff it holds with
  * all crashed transactions aborted.
  */
-function* decideUncommitted(original: Context, writes: WriteIndex): Task {
-  const outcome = original.history.outcome.map((its) => (its === CRASHED ? ABORTED : its));
+function* decideUncommitted(original: CheckContext, writes: WriteIndex): Task {
+  const outcome = original.history.outcome.map((recorded) =>
+    recorded === CRASHED ? ABORTED : recorded,
+  );
   const history = { ...original.history, outcome };
   const context = { ...original, history, findings: new Findings() };
   const orders = yield* orderAppends(context, writes);
-  const edges = new Edges(history.size);
+  const edges = new DependencyEdges(history.size);
   yield* addDependencies(context, orders, edges);
-  const core = yield* coreOf(history, edges, context.meter);
-  const cycles = core && new CycleFinder(context, core, (link) => stepOf(context, orders, link));
+  const core = yield* extractCyclicSubgraph(history, edges, context.meter);
+  const cycles =
+    core && new CycleFinder(context, core, (link) => resolveListStep(context, orders, link));
   if (cycles !== undefined) yield* cycles.check('read-uncommitted');
   const anomalies = context.findings.all.filter((anomaly) => refutes(anomaly, 'read-uncommitted'));
   for (const anomaly of anomalies) original.findings.add(anomaly);

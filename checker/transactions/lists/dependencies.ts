@@ -1,26 +1,30 @@
-import type { Context } from '../context.ts';
-import { describeDoubt, describeKey, describeRead, describeValue } from '../describe.ts';
-import { type Edges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
+import type { CheckContext } from '../context.ts';
+import { describeUnknownOutcome, describeKey, describeRead, describeValue } from '../describe.ts';
+import { type DependencyEdges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { APPEND, CRASHED, type TransactionHistory } from '../history.ts';
-import { SNAPSHOTS_AND_UP } from '../levels.ts';
+import { CONSISTENT_READ_LEVELS } from '../levels.ts';
 import { eachOperation } from '../operations.ts';
-import { HEAVY, type Meter, type Task } from '../task.ts';
-import type { Orders } from './orders.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
+import type { AppendOrders } from './orders.ts';
 
 /**
  * Adds the dependencies between list transactions, and reports the anomalies that are not cycles:
  * aborted reads (G1a), intermediate reads (G1b), lost updates and internal inconsistencies.
  */
-export function addDependencies(context: Context, orders: Orders, edges: Edges): Task {
-  return new Dependencies(context, orders, edges).run();
+export function addDependencies(
+  context: CheckContext,
+  orders: AppendOrders,
+  edges: DependencyEdges,
+): Task {
+  return new ListDependencyBuilder(context, orders, edges).run();
 }
 
-class Dependencies {
-  readonly #context: Context;
+class ListDependencyBuilder {
+  readonly #context: CheckContext;
   readonly #history: TransactionHistory;
-  readonly #meter: Meter;
-  readonly #orders: Orders;
-  readonly #edges: Edges;
+  readonly #meter: WorkMeter;
+  readonly #orders: AppendOrders;
+  readonly #edges: DependencyEdges;
   /** For each append: the next append of its transaction to the same key, or 0. */
   readonly #nextAppend: Int32Array;
   /** The current transaction's accesses to each key, valid where `#visited` names it. */
@@ -32,7 +36,7 @@ class Dependencies {
   /** For each key: the transactions that read its longest known version. */
   readonly #lastReaders = new Map<number, number[]>();
 
-  constructor(context: Context, orders: Orders, edges: Edges) {
+  constructor(context: CheckContext, orders: AppendOrders, edges: DependencyEdges) {
     const { history, meter } = context;
     this.#context = context;
     this.#history = history;
@@ -72,9 +76,9 @@ class Dependencies {
     const longest = this.#longestRead[key] as number;
     const most = longest < 0 ? -1 : (position[longest] as number);
     if (this.#history.version[row] === APPEND) {
-      if (before < 0 && longest >= 0) this.#update(key, longest);
+      if (before < 0 && longest >= 0) this.#checkLostUpdate(key, longest);
       if (at >= 0 && at < most) this.#reportFutureRead(row);
-      if (before >= 0) this.#succeeds(before, row);
+      if (before >= 0) this.#checkAppendOrder(before, row);
       this.#lastAppend[key] = row;
     } else if (at >= 0) {
       // The read must end with the transaction's own last append.
@@ -86,7 +90,7 @@ class Dependencies {
   }
 
   /** Checks that two appends of one transaction to a key both took effect, in program order. */
-  #succeeds(before: number, after: number): void {
+  #checkAppendOrder(before: number, after: number): void {
     const { position } = this.#orders;
     this.#nextAppend[before] = after;
     const first = position[before] as number;
@@ -97,7 +101,7 @@ class Dependencies {
     const level = isCrashed ? 'read-committed' : 'read-uncommitted';
     this.#context.findings.count('incompatible-order', [level], () => ({
       transactions: [transaction],
-      reasons: isCrashed ? [describeDoubt('T1')] : [],
+      reasons: isCrashed ? [describeUnknownOutcome('T1')] : [],
       sentences: [
         `T1 appended ${this.#describe(before)} and then ${this.#describe(after)}, but reads show ` +
           (first < 0 ? 'only the second' : 'them in the opposite order'),
@@ -106,18 +110,18 @@ class Dependencies {
   }
 
   /** Records an append after a read of the same key, and detects lost updates. */
-  #update(key: number, read: number): void {
+  #checkLostUpdate(key: number, read: number): void {
     const { detail, version } = this.#history;
     const { begin, owner, position } = this.#orders;
     // Each key has one more prefix than appends, so the key number is added as an offset.
-    const place = (begin[key] as number) + key + (position[read] as number);
-    const other = this.#updater[place] as number;
-    this.#updater[place] = read;
+    const prefixIndex = (begin[key] as number) + key + (position[read] as number);
+    const other = this.#updater[prefixIndex] as number;
+    this.#updater[prefixIndex] = read;
     if (other < 0) return;
     // Positions exclude aborted appends, in which the two reads may differ.
     const isIdentical = version[other] === version[read] && detail[other] === detail[read];
     if (!isIdentical && (this.#abortedIn(other) >= 0 || this.#abortedIn(read) >= 0)) return;
-    this.#context.findings.count('lost-update', SNAPSHOTS_AND_UP, () => ({
+    this.#context.findings.count('lost-update', CONSISTENT_READ_LEVELS, () => ({
       transactions: [owner[other] as number, owner[read] as number],
       sentences: [
         `T1 and T2 read the same version of ${this.#describeKeyOf(read)}, and both then appended to it`,
@@ -172,14 +176,15 @@ class Dependencies {
       const last = end > (begin[key] as number) ? (owner[order[end - 1] as number] as number) : -1;
       const writers: number[] = [];
       for (const row of rows) {
-        if (this.#meter.spend(HEAVY)) yield;
+        if (this.#meter.spend(HEAVY_STEP_COST)) yield;
         const writer = owner[row] as number;
         if (writer === writers.at(-1)) continue;
         writers.push(writer);
         if (last >= 0 && writer !== last) this.#edges.add(last, writer, WRITE_WRITE);
       }
       const readers = this.#lastReaders.get(key);
-      if (readers !== undefined) yield* this.#edges.addMissed(readers, writers, this.#meter);
+      if (readers !== undefined)
+        yield* this.#edges.addAntiDependencies(readers, writers, this.#meter);
     }
   }
 
@@ -226,7 +231,7 @@ class Dependencies {
 
   #reportMissedAppend(read: number, append: number): void {
     const history = this.#history;
-    this.#context.findings.count('internal', SNAPSHOTS_AND_UP, () => ({
+    this.#context.findings.count('internal', CONSISTENT_READ_LEVELS, () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [
         `T1 appended ${this.#describe(append)} and then read ${describeRead(history, read)}, ` +
@@ -236,7 +241,7 @@ class Dependencies {
   }
 
   #reportChangedList(read: number): void {
-    this.#context.findings.count('internal', SNAPSHOTS_AND_UP, () => ({
+    this.#context.findings.count('internal', CONSISTENT_READ_LEVELS, () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [`T1 read ${this.#describeKeyOf(read)} twice and got different lists`],
     }));

@@ -1,6 +1,6 @@
-import type { Context } from '../context.ts';
+import type { CheckContext } from '../context.ts';
 import {
-  describeDoubt,
+  describeUnknownOutcome,
   describeKey,
   describeList,
   describeRead,
@@ -8,11 +8,11 @@ import {
   describeValue,
 } from '../describe.ts';
 import { ABORTED, COMMITTED, CRASHED, type Version } from '../history.ts';
-import { HEAVY, type Task } from '../task.ts';
+import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
 /** The order in which appends took effect, as far as reads reveal it. */
-export interface Orders {
+export interface AppendOrders {
   /** The transaction of each operation. */
   readonly owner: Int32Array;
   /** The index in `order` of the first append to each key, with a final sentinel entry. */
@@ -33,12 +33,12 @@ export interface Orders {
 }
 
 /** Infers the order of the appends, and reports the reads that no order explains. */
-export function orderAppends(context: Context, writes: WriteIndex): Task<Orders> {
-  return new Ordering(context, writes).run();
+export function orderAppends(context: CheckContext, writes: WriteIndex): Task<AppendOrders> {
+  return new AppendOrderBuilder(context, writes).run();
 }
 
-class Ordering {
-  readonly #context: Context;
+class AppendOrderBuilder {
+  readonly #context: CheckContext;
   readonly #writes: WriteIndex;
   readonly #position: Int32Array;
   readonly #happened: Uint8Array;
@@ -53,7 +53,7 @@ class Ordering {
   /** The last version in which each append was found, to detect duplicates. */
   readonly #seenIn: Int32Array;
 
-  constructor(context: Context, writes: WriteIndex) {
+  constructor(context: CheckContext, writes: WriteIndex) {
     const { key, keys, outcome, size } = context.history;
     this.#context = context;
     this.#writes = writes;
@@ -66,7 +66,7 @@ class Ordering {
     for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
   }
 
-  *run(): Task<Orders> {
+  *run(): Task<AppendOrders> {
     const { history, meter } = this.#context;
     const { key, keys, versions } = history;
     // The versions of each key form a linked list.
@@ -79,11 +79,11 @@ class Ordering {
       firstVersion[read] = version;
     });
     for (let i = 0; i < keys; i++) {
-      if (meter.spend(HEAVY)) yield;
+      if (meter.spend(HEAVY_STEP_COST)) yield;
       this.#begin[i + 1] = this.#begin[i] as number;
       if (firstVersion[i] !== -1) yield* this.#orderKey(i, firstVersion[i] as number, nextVersion);
     }
-    yield* meter.each(key.length, 1, (row) => this.#placeRead(row));
+    yield* meter.each(key.length, 1, (row) => this.#positionRead(row));
     return {
       owner: this.#writes.owner,
       begin: this.#begin,
@@ -98,22 +98,22 @@ class Ordering {
   /** Finds the longest version of a key that was read. All other versions must be prefixes of it. */
   *#orderKey(key: number, firstVersion: number, nextVersion: Int32Array): Task {
     const { history, meter } = this.#context;
-    const scans: Scan[] = [];
-    let longest: Scan | undefined;
-    const initial = history.initial?.has(key) ? this.#findInitial(key, firstVersion) : EMPTY;
+    const scans: VersionScan[] = [];
+    let longest: VersionScan | undefined;
+    const initial = history.initial?.has(key) ? this.#findInitial(key, firstVersion) : EMPTY_STATE;
     for (let version = firstVersion; version >= 0; version = nextVersion[version] as number) {
       const values = history.versions[version]?.values ?? [];
-      const scan: Scan = { key, version, values, rows: [], dirty: -1, isValid: true };
-      if (initial !== EMPTY && !this.#startsWith(scan, initial)) {
+      const scan: VersionScan = { key, version, values, rows: [], dirty: -1, isValid: true };
+      if (initial !== EMPTY_STATE && !this.#startsWith(scan, initial)) {
         scan.isValid = false;
         this.#reportInitial(initial, () => this.#readOf(version));
       }
-      for (let at = initial.values.length; at < values.length && scan.isValid; at += BATCH) {
-        const end = Math.min(at + BATCH, values.length);
+      for (let at = initial.values.length; at < values.length && scan.isValid; at += BATCH_SIZE) {
+        const end = Math.min(at + BATCH_SIZE, values.length);
         this.#scan(scan, at, end);
         if (meter.spend(3 * (end - at))) yield;
       }
-      if (meter.spend(HEAVY)) yield;
+      if (meter.spend(HEAVY_STEP_COST)) yield;
       if (!scan.isValid) this.#isBroken[key] = 1;
       else scans.push(scan);
       if (scan.isValid && scan.rows.length > (longest?.rows.length ?? -1)) longest = scan;
@@ -122,7 +122,7 @@ class Ordering {
     const { rows } = longest;
     for (const scan of scans) {
       if (scan === longest) continue;
-      if (meter.spend(HEAVY + scan.rows.length)) yield;
+      if (meter.spend(HEAVY_STEP_COST + scan.rows.length)) yield;
       const at = scan.rows.findIndex((row, i) => row !== rows[i]);
       if (at < 0) continue;
       this.#isBroken[key] = 1;
@@ -155,7 +155,7 @@ class Ordering {
   }
 
   /** Returns true if a version agrees with the initial state. Short reads are reported later. */
-  #startsWith({ key, values }: Scan, { values: initial, shownBy }: InitialState): boolean {
+  #startsWith({ key, values }: VersionScan, { values: initial, shownBy }: InitialState): boolean {
     const common = Math.min(values.length, initial.length);
     this.#context.meter.steps += common;
     for (let i = 0; i < common; i++) if (values[i] !== initial[i]) return false;
@@ -164,7 +164,7 @@ class Ordering {
   }
 
   /** Finds the appends of the elements of a version in the range [first, end). */
-  #scan(scan: Scan, first: number, end: number): void {
+  #scan(scan: VersionScan, first: number, end: number): void {
     const { outcome } = this.#context.history;
     const { key, version, values, rows } = scan;
     for (let at = first; at < end; at++) {
@@ -187,7 +187,7 @@ class Ordering {
     }
   }
 
-  #onFirstAborted(scan: Scan, at: number, row: number): void {
+  #onFirstAborted(scan: VersionScan, at: number, row: number): void {
     scan.effective = new Int32Array(scan.values.length + 1);
     const initial = at - scan.rows.length;
     for (let i = initial; i <= at; i++) scan.effective[i] = i - initial;
@@ -195,13 +195,15 @@ class Ordering {
     this.#aborted.set(scan.version, { at, row });
   }
 
-  #placeRead(row: number): void {
+  #positionRead(row: number): void {
     const { key, version, detail } = this.#context.history;
     const read = version[row] as number;
     if (read < 0 || this.#isBroken[key[row] as number] === 1) return;
     const length = detail[row] as number;
     const initial =
-      this.#initial.size === 0 ? EMPTY : (this.#initial.get(key[row] as number) ?? EMPTY);
+      this.#initial.size === 0
+        ? EMPTY_STATE
+        : (this.#initial.get(key[row] as number) ?? EMPTY_STATE);
     const seen = length - initial.values.length;
     if (seen < 0) this.#reportInitial(initial, () => row);
     else this.#position[row] = this.#effective.get(read)?.[length] ?? seen;
@@ -216,7 +218,7 @@ class Ordering {
       if ((this.#position[row] as number) >= 0) return;
       const key = history.key[row] as number;
       if (this.#isBroken[key] === 1 || this.#happened[owner[row] as number] === 0) return;
-      meter.steps += HEAVY;
+      meter.steps += HEAVY_STEP_COST;
       const known = unread.get(key);
       if (known === undefined) unread.set(key, [row]);
       else known.push(row);
@@ -236,13 +238,13 @@ class Ordering {
     return found;
   }
 
-  #reject(scan: Scan, value: number, name: keyof typeof REJECTIONS): void {
+  #reject(scan: VersionScan, value: number, name: keyof typeof INVALID_ELEMENT_MESSAGES): void {
     const { findings, history } = this.#context;
     scan.isValid = false;
     findings.count(name, ['read-uncommitted'], () => ({
       transactions: [this.#writes.owner[this.#readOf(scan.version)] as number],
       sentences: [
-        `T1 read ${history.nameOfValue(value)} in ${describeKey(history, scan.key)} ${REJECTIONS[name]}`,
+        `T1 read ${history.nameOfValue(value)} in ${describeKey(history, scan.key)} ${INVALID_ELEMENT_MESSAGES[name]}`,
       ],
     }));
   }
@@ -286,7 +288,7 @@ class Ordering {
   }
 
   /** @param at - the first index at which the `rows` of the two versions differ */
-  #reportIncompatible(scans: readonly [Scan, Scan], at: number): void {
+  #reportIncompatible(scans: readonly [VersionScan, VersionScan], at: number): void {
     const { findings, history } = this.#context;
     const { owner } = this.#writes;
     const appends = scans.map(({ rows }) => rows[at] as number);
@@ -302,15 +304,15 @@ class Ordering {
       if (doubtful === undefined) return example;
       const transactions = [...example.transactions, owner[doubtful] as number];
       const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;
-      return { ...example, transactions, reasons: [describeDoubt(subject)] };
+      return { ...example, transactions, reasons: [describeUnknownOutcome(subject)] };
     });
   }
 }
 
 /** The number of elements that are scanned between two reports to the meter. */
-const BATCH = 1024;
+const BATCH_SIZE = 1024;
 
-const REJECTIONS = {
+const INVALID_ELEMENT_MESSAGES = {
   'unwritten-element': 'although no transaction appended it',
   'duplicate-elements': 'twice, although it was appended only once',
 } as const;
@@ -321,10 +323,10 @@ interface InitialState {
   readonly shownBy?: number;
 }
 
-const EMPTY: InitialState = { values: [] };
+const EMPTY_STATE: InitialState = { values: [] };
 
 /** The state of the scan of one version. */
-interface Scan {
+interface VersionScan {
   readonly key: number;
   readonly version: number;
   readonly values: readonly number[];

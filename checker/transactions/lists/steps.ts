@@ -1,15 +1,19 @@
 import { assert } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
-import type { Context } from '../context.ts';
-import type { Link } from '../cycles.ts';
+import type { CheckContext } from '../context.ts';
+import type { CycleEdge } from '../cycles.ts';
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
 import { APPEND, valueAt } from '../history.ts';
 import { eachOperationOf } from '../operations.ts';
 import type { Task } from '../task.ts';
-import type { Orders } from './orders.ts';
+import type { AppendOrders } from './orders.ts';
 
 /** Finds the operations that cause an edge, in time linear in the size of its two transactions. */
-export function* stepOf(context: Context, orders: Orders, link: Link): Task<Step> {
+export function* resolveListStep(
+  context: CheckContext,
+  orders: AppendOrders,
+  link: CycleEdge,
+): Task<Step> {
   const { from, to, kind } = link;
   if (kind === SESSION) return { type: 'session', from, to };
   if (kind === REAL_TIME) return { type: 'real-time', from, to };
@@ -30,9 +34,9 @@ export function* stepOf(context: Context, orders: Orders, link: Link): Task<Step
 
 /** Returns the first append of `from` with which a read of `to` ends. */
 function* findSeenAppend(
-  { history, meter }: Context,
-  { begin, order, owner, position }: Orders,
-  { from, to }: Link,
+  { history, meter }: CheckContext,
+  { begin, order, owner, position }: AppendOrders,
+  { from, to }: CycleEdge,
 ): Task<number> {
   let first = -1;
   yield* eachOperationOf(history, to, meter, (row) => {
@@ -46,9 +50,9 @@ function* findSeenAppend(
 
 /** Returns the first read or append of `from` that an append of `to` follows, and that append. */
 function* findLaterAppend(
-  { history, meter }: Context,
-  { position }: Orders,
-  { from, to, kind }: Link,
+  { history, meter }: CheckContext,
+  { position }: AppendOrders,
+  { from, to, kind }: CycleEdge,
 ): Task<readonly [number, number]> {
   const { key, version } = history;
   // An unread append comes after all others.

@@ -2,22 +2,23 @@ import { expect, test } from 'vitest';
 import { defined } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
 import { checkTransactions } from '../check.ts';
-import { agreed, verified } from '../testing/cross-check.ts';
+import { checkAgainstBruteForce, checkAndVerifyCycles } from '../testing/cross-check.ts';
 import { drawAtomicRun } from '../testing/draw-history.ts';
-import { checkText, linesOf, OBJECTS, shortly } from '../testing/small-history.ts';
+import { checkText, toJsonLines, KEY_TYPES, parseTransactions } from '../testing/small-history.ts';
 import { verifyCycle } from '../verify-cycle.ts';
 
-const together = (texts: string) => shortly(texts.split(' | '), { isConcurrent: true });
+const parseConcurrent = (texts: string) =>
+  parseTransactions(texts.split(' | '), { isConcurrent: true });
 
-test.each(OBJECTS)(
+test.each(KEY_TYPES)(
   '%s: the isolation checker names each anomaly that read committed allows',
   (objects) => {
     const lostUpdate = 'ra aa1 | ra aa2 | ra1,2';
     const readSkew = 'ab1 ac1 | ab2 ac2 | rb1 rc1,2';
     const writeSkew = 'rd ae1 | re ad1';
     const longFork = 'af1 | ag1 | rf1 rg | rg1 rf';
-    const verdict = verified(
-      together([lostUpdate, readSkew, writeSkew, longFork].join(' | ')),
+    const verdict = checkAndVerifyCycles(
+      parseConcurrent([lostUpdate, readSkew, writeSkew, longFork].join(' | ')),
       objects,
     );
     expect(verdict.strongest).toEqual(['read-committed']);
@@ -36,7 +37,9 @@ test.each([
   ['?wx1 wy1 | rx ry', []],
   ['?wx1 wy1 | rx1 ry', ['G-single']],
 ])('the register history %s has the anomalies %j', (texts, names) => {
-  expect(agreed(together(texts), 'registers').anomalies.map(({ name }) => name)).toEqual(names);
+  expect(
+    checkAgainstBruteForce(parseConcurrent(texts), 'registers').anomalies.map(({ name }) => name),
+  ).toEqual(names);
 });
 
 test.each([
@@ -51,12 +54,14 @@ test.each([
     ['read-uncommitted'],
   ],
 ])('the register checker classifies %s', (_, texts, name, strongest) => {
-  const verdict = agreed(together(texts), 'registers');
+  const verdict = checkAgainstBruteForce(parseConcurrent(texts), 'registers');
   expect([verdict.anomalies[0]?.name, verdict.strongest]).toEqual([name, strongest]);
 });
 
 test('a stale read of a blind write is reported with the justification of the write order that the verifier needs', () => {
-  const { history, verdict } = checkText(linesOf(shortly(['wx1', 'wx2', 'rx1']), 'registers'));
+  const { history, verdict } = checkText(
+    toJsonLines(parseTransactions(['wx1', 'wx2', 'rx1']), 'registers'),
+  );
   expect(verdict.anomalies).toMatchObject([
     {
       name: 'G-single-realtime',
@@ -74,7 +79,10 @@ test('a stale read of a blind write is reported with the justification of the wr
 });
 
 test('a read skew over blind writes is reported as read skew although their order is unknown', () => {
-  const [worst] = agreed(shortly(['wx1 wy1', 'wx2 wy2', 'rx1 ry2']), 'registers').anomalies;
+  const [worst] = checkAgainstBruteForce(
+    parseTransactions(['wx1 wy1', 'wx2 wy2', 'rx1 ry2']),
+    'registers',
+  ).anomalies;
   expect(worst).toMatchObject({ name: 'G-single', knownAs: 'read skew' });
 });
 
@@ -82,17 +90,17 @@ test('the write-order search refutes a history although each pair of writes coul
   // Both readers of x have seen both writers of y, and vice versa.
   const writers = 'wx1 wa1 | wx2 wb1 | wy1 wc1 | wy2 wd1';
   const readers = 'rx1 rc1 rd1 | rx2 rc1 rd1 | ry1 ra1 rb1 | ry2 ra1';
-  expect(verified(together(`${writers} | ${readers}`), 'registers').strongest).toEqual([
-    'strict-serializable',
-  ]);
-  expect(verified(together(`${writers} | ${readers} rb1`), 'registers').strongest).toEqual([
-    'read-committed',
-  ]);
+  expect(
+    checkAndVerifyCycles(parseConcurrent(`${writers} | ${readers}`), 'registers').strongest,
+  ).toEqual(['strict-serializable']);
+  expect(
+    checkAndVerifyCycles(parseConcurrent(`${writers} | ${readers} rb1`), 'registers').strongest,
+  ).toEqual(['read-committed']);
 });
 
 test('a long register history with blind writes and crashes is decided, and is unknown without a budget', () => {
   const run = drawAtomicRun(1, { transactions: 20_000, processes: 30, keys: 5 });
-  const { history, verdict } = checkText(linesOf(run, 'registers'));
+  const { history, verdict } = checkText(toJsonLines(run, 'registers'));
   expect(verdict.strongest).toEqual(['strict-serializable']);
   expect(checkTransactions(history, { isOver: () => true })).toMatchObject({
     anomalies: [],

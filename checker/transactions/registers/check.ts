@@ -1,37 +1,41 @@
 import { assert } from '../../assert.ts';
-import type { Context } from '../context.ts';
-import { coreOf } from '../core.ts';
-import type { Inference } from '../decide-levels.ts';
-import { Edges } from '../edges.ts';
-import type { StepOf } from '../find-cycles.ts';
+import type { CheckContext } from '../context.ts';
+import { extractCyclicSubgraph } from '../cyclic-subgraph.ts';
+import type { InferredDependencies } from '../decide-levels.ts';
+import { DependencyEdges } from '../edges.ts';
+import type { StepResolver } from '../find-cycles.ts';
 import { includes } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
-import { Meter, type Task } from '../task.ts';
+import { WorkMeter, type Task } from '../task.ts';
 import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
-import { examplesOf } from './examples.ts';
-import { replays } from './replay.ts';
-import { stepOf } from './steps.ts';
+import { selectExamples } from './examples.ts';
+import { replaySchedule } from './replay.ts';
+import { resolveRegisterStep } from './steps.ts';
 
 /** If one of these levels is refuted without a search, a short one seeks its typical anomaly. */
-const USUAL = [
+const TYPICAL_ANOMALIES = [
   ['snapshot-isolation', 'read skew'],
   ['serializable', 'write skew'],
 ] as const;
-const USUAL_STEPS_MAX = 5_000_000;
+const TYPICAL_ANOMALY_STEPS_MAX = 5_000_000;
 
 /** Infers dependencies on registers. A level holds if some order of the writes satisfies it. */
-export function* inferRegisters(context: Context, writes: WriteIndex): Task<Inference> {
+export function* inferRegisters(
+  context: CheckContext,
+  writes: WriteIndex,
+): Task<InferredDependencies> {
   const { budget, findings, history, meter } = context;
-  const edges = new Edges(history.size, history.key.length + 4 * history.size);
+  const edges = new DependencyEdges(history.size, history.key.length + 4 * history.size);
   const observed = yield* addDependencies(context, writes, edges);
   const { happened, groups, initialValueOf } = observed;
   yield* addTimeOrder(history, happened, edges, meter);
   const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
-  const findStep: StepOf = (link) => stepOf(context, writes, initialValueOf, link);
+  const findStep: StepResolver = (link) =>
+    resolveRegisterStep(context, writes, initialValueOf, link);
   return {
-    core: yield* coreOf(history, edges, meter),
+    core: yield* extractCyclicSubgraph(history, edges, meter),
     stepOf: findStep,
     searched: history.size,
     // Up to read committed, any order in which each write precedes its readers is sufficient.
@@ -40,26 +44,26 @@ export function* inferRegisters(context: Context, writes: WriteIndex): Task<Infe
       const ordered = yield* orderWrites(problem, level, limit, budget);
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else if (ordered.type === 'refuted') {
-        for (const example of yield* examplesOf(context, ordered.cycles, findStep)) {
+        for (const example of yield* selectExamples(context, ordered.cycles, findStep)) {
           findings.add(example);
         }
       } else {
-        const isReplayed = yield* replays(history, observed, ordered.schedule, meter);
+        const isReplayed = yield* replaySchedule(history, observed, ordered.schedule, meter);
         assert(isReplayed, `the write order found for ${level} explains every read`);
         findings.satisfy(level);
       }
     },
     *addExamples() {
-      const missing = USUAL.filter(
+      const missing = TYPICAL_ANOMALIES.filter(
         ([level, name]) =>
           findings.verdict(level) === false &&
           !findings.all.some(({ knownAs }) => knownAs === name),
       );
       for (const [level] of missing) {
-        const limit = { meter: new Meter(), stepsMax: USUAL_STEPS_MAX };
+        const limit = { meter: new WorkMeter(), stepsMax: TYPICAL_ANOMALY_STEPS_MAX };
         const ordered = yield* orderWrites(problem, level, limit, budget);
         if (ordered.type !== 'refuted') continue;
-        for (const example of yield* examplesOf(context, ordered.cycles, findStep)) {
+        for (const example of yield* selectExamples(context, ordered.cycles, findStep)) {
           if (example.knownAs !== undefined) findings.add(example);
         }
       }

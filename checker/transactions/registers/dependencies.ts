@@ -1,15 +1,15 @@
-import type { Context } from '../context.ts';
+import type { CheckContext } from '../context.ts';
 import { describeKey, describeReads, describeValue } from '../describe.ts';
-import { type Edges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
+import { type DependencyEdges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
-import { type Level, SNAPSHOTS_AND_UP } from '../levels.ts';
+import { type Level, CONSISTENT_READ_LEVELS } from '../levels.ts';
 import { eachOperation } from '../operations.ts';
 import type { Write } from '../search/problem.ts';
-import { HEAVY, type Task } from '../task.ts';
+import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
 /** The facts that the reads of registers reveal. */
-export interface Observed {
+export interface RegisterObservations {
   /** 1 for each transaction that took effect: it committed, or it crashed and a write was read. */
   readonly happened: Uint8Array;
   /** For each key: the last write of each transaction that took effect. */
@@ -24,15 +24,15 @@ export interface Observed {
  * transaction's write follows the versions that it has read.
  */
 export function addDependencies(
-  context: Context,
+  context: CheckContext,
   writes: WriteIndex,
-  edges: Edges,
-): Task<Observed> {
-  return new Dependencies(context, writes, edges).run();
+  edges: DependencyEdges,
+): Task<RegisterObservations> {
+  return new RegisterDependencyBuilder(context, writes, edges).run();
 }
 
 /** The writer of a register's initial version. */
-const NOBODY = -1;
+const INITIAL_WRITER = -1;
 
 interface Version extends Write {
   readonly readers: number[];
@@ -53,23 +53,23 @@ interface Register {
   read: Version | undefined;
   own: Version | undefined;
   /** The other transactions whose writes that transaction has read since its own last write. */
-  sources: Source | undefined;
+  sources: WriterList | undefined;
 }
 
-interface Source {
+interface WriterList {
   readonly writer: number;
-  readonly next: Source | undefined;
+  readonly next: WriterList | undefined;
 }
 
-function versionOf(key: number, value: number, writer: number, isFinal: boolean): Version {
+function createVersion(key: number, value: number, writer: number, isFinal: boolean): Version {
   return { key, value, writer, readers: [], updaters: undefined, isFinal };
 }
 
-class Dependencies {
-  readonly #context: Context;
+class RegisterDependencyBuilder {
+  readonly #context: CheckContext;
   readonly #history: TransactionHistory;
   readonly #writes: WriteIndex;
-  readonly #edges: Edges;
+  readonly #edges: DependencyEdges;
   readonly #registers: Register[] = [];
   /** The written versions, in the order of `WriteIndex.rows`. */
   readonly #versions: Version[] = [];
@@ -77,7 +77,7 @@ class Dependencies {
   readonly #versionAt: Int32Array;
   readonly #happened: Uint8Array;
 
-  constructor(context: Context, writes: WriteIndex, edges: Edges) {
+  constructor(context: CheckContext, writes: WriteIndex, edges: DependencyEdges) {
     this.#context = context;
     this.#history = context.history;
     this.#writes = writes;
@@ -86,24 +86,24 @@ class Dependencies {
     this.#happened = new Uint8Array(context.history.size);
   }
 
-  *run(): Task<Observed> {
+  *run(): Task<RegisterObservations> {
     const { history, meter } = this.#context;
     const { keys, outcome, size } = history;
     for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
-    yield* meter.each(keys, HEAVY, (key) => {
+    yield* meter.each(keys, HEAVY_STEP_COST, (key) => {
       const state = history.initial?.get(key);
       this.#registers.push({
-        initial: versionOf(key, 0, NOBODY, true),
+        initial: createVersion(key, 0, INITIAL_WRITER, true),
         initialValue: state === 'unknown' ? state : state?.[0],
         initialRead: -1,
-        visitor: NOBODY,
+        visitor: INITIAL_WRITER,
         read: undefined,
         own: undefined,
         sources: undefined,
       });
     });
-    yield* meter.each(this.#writes.rows.length, HEAVY, (i) => this.#addVersion(i));
-    yield* eachOperation(history, meter, HEAVY, (transaction, row) => {
+    yield* meter.each(this.#writes.rows.length, HEAVY_STEP_COST, (i) => this.#addVersion(i));
+    yield* eachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
       if (outcome[transaction] === COMMITTED) this.#visit(transaction, row);
     });
     const groups: (readonly Write[])[] = [];
@@ -123,7 +123,7 @@ class Dependencies {
     const writer = owner[row] as number;
     const isFinal = index + 1 === begin[key + 1] || owner[rows[index + 1] as number] !== writer;
     this.#versionAt[row] = index;
-    this.#versions.push(versionOf(key, valueAt(this.#history, row) as number, writer, isFinal));
+    this.#versions.push(createVersion(key, valueAt(this.#history, row) as number, writer, isFinal));
   }
 
   #versionWrittenAt(row: number): Version {
@@ -137,20 +137,21 @@ class Dependencies {
     const group: Version[] = [];
     const writers: number[] = [];
     for (let i = begin[key] as number; i < (begin[key + 1] as number); i++) {
-      if (meter.spend(HEAVY)) yield;
+      if (meter.spend(HEAVY_STEP_COST)) yield;
       const version = this.#versions[i] as Version;
       if (!version.isFinal || this.#happened[version.writer] === 0) continue;
       group.push(version);
       writers.push(version.writer);
     }
     const { initial } = this.#registers[key] as Register;
-    yield* this.#edges.addMissed(initial.readers, writers, meter);
+    yield* this.#edges.addAntiDependencies(initial.readers, writers, meter);
     for (const { readers, updaters } of group) {
       if (meter.spend(2)) yield;
       // An updater is also a reader, but has no anti-dependency on itself.
-      if (updaters && readers.length > 1) yield* this.#edges.addMissed(readers, updaters, meter);
+      if (updaters && readers.length > 1)
+        yield* this.#edges.addAntiDependencies(readers, updaters, meter);
     }
-    if (meter.spend(HEAVY)) yield;
+    if (meter.spend(HEAVY_STEP_COST)) yield;
     return group;
   }
 
@@ -228,7 +229,7 @@ class Dependencies {
     if (seen === (own ?? read)) return;
     const { writer } = seen;
     if (own !== undefined || read !== undefined) {
-      this.#report('internal', SNAPSHOTS_AND_UP, [reader], () =>
+      this.#report('internal', CONSISTENT_READ_LEVELS, [reader], () =>
         this.#contradiction(register, seen),
       );
     }
@@ -237,7 +238,7 @@ class Dependencies {
       register.read = seen;
       if (seen.readers.at(-1) !== reader) seen.readers.push(reader);
     }
-    if (writer === NOBODY) return;
+    if (writer === INITIAL_WRITER) return;
     const isAborted = this.#history.outcome[writer] === ABORTED;
     if (isAborted || !seen.isFinal) {
       const fate = isAborted ? 'T2 was aborted' : 'T2 then overwrote that value';
@@ -263,7 +264,7 @@ class Dependencies {
 
   /** Records a write after a read of the same key, and detects dirty and lost updates. */
   #update(updater: number, seen: Version): void {
-    if (seen.writer !== NOBODY && this.#history.outcome[seen.writer] === ABORTED) {
+    if (seen.writer !== INITIAL_WRITER && this.#history.outcome[seen.writer] === ABORTED) {
       this.#report(
         'dirty-update',
         ['read-committed'],
@@ -277,7 +278,7 @@ class Dependencies {
     if (other === undefined) return;
     this.#report(
       'lost-update',
-      SNAPSHOTS_AND_UP,
+      CONSISTENT_READ_LEVELS,
       [other, updater],
       () => `T1 and T2 read ${this.#describe(seen)}, and both then wrote to it`,
     );
@@ -287,9 +288,9 @@ class Dependencies {
     name: string,
     levels: readonly Level[],
     transactions: readonly number[],
-    sentence: () => string,
+    describe: () => string,
   ): void {
-    this.#context.findings.count(name, levels, () => ({ transactions, sentences: [sentence()] }));
+    this.#context.findings.count(name, levels, () => ({ transactions, sentences: [describe()] }));
   }
 
   /** Formats a version, such as "x as 5". */
@@ -298,7 +299,8 @@ class Dependencies {
   }
 
   #valueOf(version: Version): string {
-    const value = version.writer === NOBODY ? this.#initialValueOf(version.key) : version.value;
+    const value =
+      version.writer === INITIAL_WRITER ? this.#initialValueOf(version.key) : version.value;
     return value === undefined ? 'nil' : this.#history.nameOfValue(value);
   }
 }

@@ -1,7 +1,7 @@
 import { APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import type { Schedule } from '../search/schedule.ts';
-import type { Meter, Task } from '../task.ts';
-import type { Observed } from './dependencies.ts';
+import type { WorkMeter, Task } from '../task.ts';
+import type { RegisterObservations } from './dependencies.ts';
 
 const NONE = -1;
 
@@ -9,11 +9,11 @@ const NONE = -1;
  * Verifies a schedule by executing it. Each transaction must read the values that were committed
  * when it started, and no other transaction may write its keys until it commits.
  */
-export function* replays(
+export function* replaySchedule(
   history: TransactionHistory,
-  { happened, initialValueOf }: Observed,
+  { happened, initialValueOf }: RegisterObservations,
   schedule: Schedule,
-  meter: Meter,
+  meter: WorkMeter,
 ): Task<boolean> {
   const { begin, end, key: keys, outcome, version } = history;
   // For each key: the row of the committed write, the lock holder, and the row of the holder's
@@ -35,18 +35,18 @@ export function* replays(
       valueAt(history, row) === (write === NONE ? initialValueOf(key) : valueAt(history, write))
     );
   };
-  for (let place = 0; place < schedule.length; place++) {
+  for (let position = 0; position < schedule.length; position++) {
     if (meter.spend(2)) yield;
-    const transaction = schedule.transactionAt(place);
+    const transaction = schedule.transactionAt(position);
     if (happened[transaction] !== 1) continue;
     const [first, last] = [begin[transaction] as number, end[transaction] as number];
-    if (schedule.beginOf(transaction) === place) {
+    if (schedule.beginOf(transaction) === position) {
       for (let row = first; row < last; row++) {
         if (!execute(transaction, row)) return false;
         if (meter.spend(6)) yield;
       }
     }
-    if (schedule.commitOf(transaction) !== place) continue;
+    if (schedule.commitOf(transaction) !== position) continue;
     for (let row = first; row < last; row++) {
       if (version[row] !== APPEND) continue;
       committed[keys[row] as number] = row;

@@ -1,20 +1,20 @@
 import { defined } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
-import type { Context } from '../context.ts';
-import type { Link } from '../cycles.ts';
+import type { CheckContext } from '../context.ts';
+import type { CycleEdge } from '../cycles.ts';
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
 import { APPEND, valueAt } from '../history.ts';
 import { eachOperationOf } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
-import type { Observed } from './dependencies.ts';
+import type { RegisterObservations } from './dependencies.ts';
 
 /** Finds the operations that cause an edge that holds in every write order. */
-export function* stepOf(
-  context: Context,
+export function* resolveRegisterStep(
+  context: CheckContext,
   writes: WriteIndex,
-  initialValueOf: Observed['initialValueOf'],
-  link: Link,
+  initialValueOf: RegisterObservations['initialValueOf'],
+  link: CycleEdge,
 ): Task<Step> {
   const { from, to, kind } = link;
   if (kind === SESSION) return { type: 'session', from, to };

@@ -1,12 +1,12 @@
 import { defined } from '../../assert.ts';
-import type { Budget } from '../budget.ts';
+import type { IsolationBudget } from '../budget.ts';
 import type { UnknownReason } from '../findings.ts';
 import type { Level } from '../levels.ts';
-import { HEAVY, type Meter, type Task } from '../task.ts';
-import type { Claim, Cycle, Problem, Write } from './problem.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
+import type { WriteOrderClaim, Cycle, WriteOrderProblem, Write } from './problem.ts';
 import { Schedule } from './schedule.ts';
 
-export type Ordered =
+export type WriteOrderResult =
   | { readonly type: 'found'; readonly schedule: Schedule }
   /** No cycle depends on a guess, so each proves that no valid write order exists. */
   | { readonly type: 'refuted'; readonly cycles: readonly Cycle[] }
@@ -14,7 +14,7 @@ export type Ordered =
 
 /** Each search has its own meter, because two searches can be interleaved. */
 export interface SearchLimit {
-  readonly meter: Meter;
+  readonly meter: WorkMeter;
   /** The step limit, excluding the preparation of the search. */
   readonly stepsMax: number;
 }
@@ -39,44 +39,49 @@ const STEPS_AFTER_PROOF = 2_000_000;
  * `found` is meaningful only if the known edges have no cycle that the level forbids.
  */
 export function* orderWrites(
-  problem: Problem,
+  problem: WriteOrderProblem,
   level: Level,
   limit: SearchLimit,
-  budget: Budget,
-): Task<Ordered> {
+  budget: IsolationBudget,
+): Task<WriteOrderResult> {
   const schedule = yield* Schedule.build(problem, level, limit.meter);
-  return yield* new Search(problem, schedule, limit, budget).run();
+  return yield* new WriteOrderSearch(problem, schedule, limit, budget).run();
 }
 
 /** A write in the list of its key, which is sorted by commit. */
-interface Entry {
+interface WriteEntry {
   readonly write: Write;
-  readonly list: Entry[];
+  readonly list: WriteEntry[];
   at: number;
   /** True if the entry is queued for comparison with its predecessor. */
   isWaiting: boolean;
 }
 
-class Search {
-  readonly #problem: Problem;
+class WriteOrderSearch {
+  readonly #problem: WriteOrderProblem;
   readonly #schedule: Schedule;
-  readonly #meter: Meter;
-  readonly #budget: Budget;
+  readonly #meter: WorkMeter;
+  readonly #budget: IsolationBudget;
   readonly #memory = new ClaimMemory();
   /** The step count of the meter after the preparation. */
   #firstStep = 0;
   #stepsMax: number;
   /** The entries of each transaction. */
-  readonly #entries: (Entry[] | undefined)[] = [];
-  #waiting: Entry[] = [];
+  readonly #entries: (WriteEntry[] | undefined)[] = [];
+  #waiting: WriteEntry[] = [];
   /** For each guess number: the guess, followed by the claims that depend on it. */
-  readonly #resting = new Map<number, Set<Claim>>();
+  readonly #dependents = new Map<number, Set<WriteOrderClaim>>();
   readonly #proofs: Cycle[] = [];
   /** The writes that appear in a proof of a violation. The search skips them. */
-  readonly #hopeless = new Set<Write>();
+  readonly #refutedWrites = new Set<Write>();
   #guesses = 0;
 
-  constructor(problem: Problem, schedule: Schedule, limit: SearchLimit, budget: Budget) {
+  constructor(
+    problem: WriteOrderProblem,
+    schedule: Schedule,
+    limit: SearchLimit,
+    budget: IsolationBudget,
+  ) {
     this.#problem = problem;
     this.#schedule = schedule;
     this.#meter = limit.meter;
@@ -84,7 +89,7 @@ class Search {
     this.#stepsMax = limit.stepsMax;
   }
 
-  *run(): Task<Ordered> {
+  *run(): Task<WriteOrderResult> {
     yield* this.#prepare();
     const waiting = this.#waiting;
     this.#firstStep = this.#meter.steps;
@@ -92,8 +97,8 @@ class Search {
     while (waiting.length > 0 && this.#proofs.length < PROOFS_MAX) {
       reason = this.#exceededLimit();
       if (reason !== undefined) break;
-      const entry = waiting.at(-1) as Entry;
-      const obstacle = this.#obstacleOf(entry);
+      const entry = waiting.at(-1) as WriteEntry;
+      const obstacle = this.#conflictingPredecessor(entry);
       if (obstacle === undefined) {
         entry.isWaiting = false;
         waiting.pop();
@@ -109,17 +114,17 @@ class Search {
     const byCommit = (a: Write, b: Write): number =>
       this.#schedule.commitOf(a.writer) - this.#schedule.commitOf(b.writer);
     yield* meter.each(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
-    const waiting: Entry[] = [];
+    const waiting: WriteEntry[] = [];
     for (const group of this.#problem.groups) {
       if (meter.spend(1)) yield;
       if (group.length < 2) continue;
       const sorted = yield* meter.sort(group, byCommit);
-      const list: Entry[] = [];
-      yield* meter.each(sorted.length, HEAVY, (at) => {
+      const list: WriteEntry[] = [];
+      yield* meter.each(sorted.length, HEAVY_STEP_COST, (at) => {
         const entry = { write: sorted[at] as Write, list, at, isWaiting: false };
         list.push(entry);
         (this.#entries[entry.write.writer] ??= []).push(entry);
-        entry.isWaiting = this.#obstacleOf(entry) !== undefined;
+        entry.isWaiting = this.#conflictingPredecessor(entry) !== undefined;
         if (entry.isWaiting) waiting.push(entry);
       });
     }
@@ -134,24 +139,25 @@ class Search {
   }
 
   /** Returns the previous write to the key if the schedule does not separate it from this one. */
-  #obstacleOf({ write, list, at }: Entry): Write | undefined {
+  #conflictingPredecessor({ write, list, at }: WriteEntry): Write | undefined {
     const before = at === 0 ? undefined : list[at - 1]?.write;
     if (before === undefined || this.#schedule.separates(before, write)) return undefined;
-    return this.#hopeless.has(before) || this.#hopeless.has(write) ? undefined : before;
+    return this.#refutedWrites.has(before) || this.#refutedWrites.has(write) ? undefined : before;
   }
 
   *#separate(a: Write, b: Write): Task {
-    const [first, second] = this.#doubt(a, b) <= this.#doubt(b, a) ? [a, b] : [b, a];
+    const [first, second] =
+      this.#realTimePenalty(a, b) <= this.#realTimePenalty(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
     const guesses = [number];
-    const likely: Claim = { first, second, otherwise: undefined, guesses, references: 0 };
+    const likely: WriteOrderClaim = { first, second, otherwise: undefined, guesses, references: 0 };
     for (const guess of [{ ...likely, first: second, second: first }, likely]) {
-      const cycle = yield* this.#schedule.cycleOf(guess);
+      const cycle = yield* this.#schedule.findCycle(guess);
       if (cycle === undefined) continue;
-      yield* this.#insist(this.#opposite(guess, cycle, yield* this.#guessesOf(cycle)));
+      yield* this.#addForcedClaim(this.#opposite(guess, cycle, yield* this.#collectGuesses(cycle)));
       return;
     }
-    this.#resting.set(number, new Set());
+    this.#dependents.set(number, new Set());
     this.#memory.retain(likely);
     yield* this.#add(likely);
   }
@@ -159,10 +165,10 @@ class Search {
   /**
    * Rates how much real time contradicts an order. Stale reads are likelier than reordered writes.
    */
-  #doubt(first: Write, second: Write): number {
+  #realTimePenalty(first: Write, second: Write): number {
     const { invoke, complete } = this.#problem;
-    const isLater = (its: number): boolean =>
-      (invoke[its] as number) > (complete[second.writer] as number);
+    const isLater = (transaction: number): boolean =>
+      (invoke[transaction] as number) > (complete[second.writer] as number);
     return isLater(first.writer) ? 2 : Number(first.readers.some(isLater));
   }
 
@@ -170,42 +176,42 @@ class Search {
    * Adds a claim that follows from others. If it creates a cycle, a guess was wrong. If a limit is
    * exceeded, the claim is not added and its entry stays queued.
    */
-  *#insist(forced: Claim): Task {
+  *#addForcedClaim(forced: WriteOrderClaim): Task {
     let claim = forced;
     while (this.#exceededLimit() === undefined) {
-      const cycle = yield* this.#schedule.cycleOf(claim);
+      const cycle = yield* this.#schedule.findCycle(claim);
       if (cycle === undefined) {
         yield* this.#add(claim);
         return;
       }
-      const guesses = yield* this.#guessesOf(cycle);
+      const guesses = yield* this.#collectGuesses(cycle);
       const newest = guesses.at(-1);
       if (newest === undefined) {
         this.#proofs.push(cycle);
-        this.#hopeless.add(claim.first);
+        this.#refutedWrites.add(claim.first);
         const steps = this.#meter.steps - this.#firstStep;
         this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_PROOF);
         return;
       }
-      const resting = defined(this.#resting.get(newest), 'an active guess');
-      const guess = defined(resting.values().next().value, 'the guess among its own dependents');
+      const dependents = defined(this.#dependents.get(newest), 'an active guess');
+      const guess = defined(dependents.values().next().value, 'the guess among its own dependents');
       const refuted = claim;
       claim = this.#opposite(guess, cycle, guesses);
       this.#memory.release(refuted);
-      this.#resting.delete(newest);
-      yield* this.#retract(resting);
+      this.#dependents.delete(newest);
+      yield* this.#retract(dependents);
     }
   }
 
   /** @param guesses - the guesses that `otherwise` depends on, of which `guess` is the newest */
-  #opposite(guess: Claim, otherwise: Cycle, guesses: readonly number[]): Claim {
+  #opposite(guess: WriteOrderClaim, otherwise: Cycle, guesses: readonly number[]): WriteOrderClaim {
     const { first: second, second: first } = guess;
     const claim = { first, second, otherwise, guesses: guesses.slice(0, -1), references: 0 };
     this.#memory.retain(claim);
     return claim;
   }
 
-  *#guessesOf(cycle: Cycle): Task<readonly number[]> {
+  *#collectGuesses(cycle: Cycle): Task<readonly number[]> {
     const all = new Set<number>();
     for (const { claim } of cycle) {
       if (claim !== undefined) for (const number of claim.guesses) all.add(number);
@@ -215,17 +221,17 @@ class Search {
   }
 
   /** Retracts a guess and all claims that depend on it. */
-  *#retract(claims: ReadonlySet<Claim>): Task {
+  *#retract(claims: ReadonlySet<WriteOrderClaim>): Task {
     for (const claim of claims) {
       this.#schedule.remove(claim);
       this.#memory.release(claim);
-      for (const other of claim.guesses) this.#resting.get(other)?.delete(claim);
+      for (const other of claim.guesses) this.#dependents.get(other)?.delete(claim);
       if (this.#meter.spend(claim.guesses.length)) yield;
     }
   }
 
-  #add(claim: Claim): Task {
-    for (const number of claim.guesses) this.#resting.get(number)?.add(claim);
+  #add(claim: WriteOrderClaim): Task {
+    for (const number of claim.guesses) this.#dependents.get(number)?.add(claim);
     return this.#schedule.add(claim, (transactions) => this.#sortAll(transactions));
   }
 
@@ -239,22 +245,22 @@ class Search {
   }
 
   /** Moves an entry to its sorted position, and queues each entry that gets a new predecessor. */
-  #sort(entry: Entry): void {
+  #sort(entry: WriteEntry): void {
     const { list, write } = entry;
     const commit = this.#schedule.commitOf(write.writer);
-    this.#wait(list[entry.at + 1]);
+    this.#enqueue(list[entry.at + 1]);
     while (entry.at > 0) {
-      const before = list[entry.at - 1] as Entry;
+      const before = list[entry.at - 1] as WriteEntry;
       if (this.#schedule.commitOf(before.write.writer) < commit) break;
       list[++before.at] = before;
       list[--entry.at] = entry;
       this.#meter.steps++;
     }
-    this.#wait(list[entry.at + 1]);
-    this.#wait(entry);
+    this.#enqueue(list[entry.at + 1]);
+    this.#enqueue(entry);
   }
 
-  #wait(entry: Entry | undefined): void {
+  #enqueue(entry: WriteEntry | undefined): void {
     if (entry === undefined || entry.isWaiting) return;
     entry.isWaiting = true;
     this.#waiting.push(entry);
@@ -271,15 +277,15 @@ const [CLAIM_BYTES, GUESS_BYTES, LINK_BYTES] = [400, 48, 64];
 class ClaimMemory {
   bytes = 0;
 
-  retain(claim: Claim): void {
+  retain(claim: WriteOrderClaim): void {
     this.#change(claim, 1);
   }
 
-  release(claim: Claim): void {
+  release(claim: WriteOrderClaim): void {
     this.#change(claim, -1);
   }
 
-  #change(root: Claim, change: 1 | -1): void {
+  #change(root: WriteOrderClaim, change: 1 | -1): void {
     const stack = [root];
     for (let claim = stack.pop(); claim !== undefined; claim = stack.pop()) {
       const wasLive = claim.references > 0;

@@ -1,5 +1,5 @@
-import type { Link } from '../cycles.ts';
-import type { Edges } from '../edges.ts';
+import type { CycleEdge } from '../cycles.ts';
+import type { DependencyEdges } from '../edges.ts';
 
 /** The last write of a transaction to a key. */
 export interface Write {
@@ -11,9 +11,9 @@ export interface Write {
 }
 
 /** The input of the write-order search: the unordered writes and their known dependencies. */
-export interface Problem {
+export interface WriteOrderProblem {
   /** The dependencies that hold in every order. */
-  readonly edges: Edges;
+  readonly edges: DependencyEdges;
   /** The writes of each key. */
   readonly groups: readonly (readonly Write[])[];
   /** The start and end of each transaction, used only as a search heuristic. */
@@ -22,7 +22,7 @@ export interface Problem {
 }
 
 /** The claim that one write to a key took effect before another. */
-export interface Claim {
+export interface WriteOrderClaim {
   readonly first: Write;
   readonly second: Write;
   /** The cycle that the opposite order would create, or undefined if the claim is a guess. */
@@ -34,8 +34,8 @@ export interface Claim {
 }
 
 /** An edge, with the claim that implies it unless it holds in every write order. */
-export interface ClaimedLink extends Link {
-  readonly claim?: Claim | undefined;
+export interface ClaimedLink extends CycleEdge {
+  readonly claim?: WriteOrderClaim | undefined;
 }
 
 export type Cycle = readonly ClaimedLink[];

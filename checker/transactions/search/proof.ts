@@ -1,8 +1,8 @@
 import type { Step } from '../anomaly.ts';
-import { withSessionsJoined } from '../cycles.ts';
+import { mergeSessionEdges } from '../cycles.ts';
 import { WRITE_WRITE } from '../edges.ts';
-import type { StepOf } from '../find-cycles.ts';
-import { HEAVY, type Meter, type Task } from '../task.ts';
+import type { StepResolver } from '../find-cycles.ts';
+import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type { Cycle } from './problem.ts';
 
 /** A refutation found by the search, as edges that `verifyCycle` can replay. */
@@ -18,8 +18,8 @@ export interface Proof {
  */
 export function* toProof(
   root: Cycle,
-  stepOf: StepOf,
-  meter: Meter,
+  stepOf: StepResolver,
+  meter: WorkMeter,
   rows?: readonly number[],
 ): Task<Proof> {
   const converted = new Map<Cycle, Step[]>();
@@ -30,8 +30,8 @@ export function* toProof(
   const steps = stepsOf(root);
   // The loop also visits the cycles that it adds to the map.
   for (const [cycle, target] of converted) {
-    for (const link of yield* withSessionsJoined(cycle, meter)) {
-      if (meter.spend(4 * HEAVY)) yield;
+    for (const link of yield* mergeSessionEdges(cycle, meter)) {
+      if (meter.spend(4 * HEAVY_STEP_COST)) yield;
       const { kind, claim } = link;
       const [from, to] = [rows?.[link.from] ?? link.from, rows?.[link.to] ?? link.to];
       if (claim === undefined) {

@@ -1,8 +1,14 @@
 import { READ_WRITE, WRITE_WRITE } from '../edges.ts';
-import { type Graph, graphOf, INNER, reversed, snapshotGraphOf } from '../graph.ts';
-import { type Level, RULES } from '../levels.ts';
-import { type Meter, type Task } from '../task.ts';
-import type { Claim, ClaimedLink, Cycle, Problem, Write } from './problem.ts';
+import {
+  type Graph,
+  buildGraph,
+  START_TO_COMMIT,
+  reverseGraph,
+  buildSnapshotGraph,
+} from '../graph.ts';
+import { type Level, LEVEL_RULES } from '../levels.ts';
+import { type WorkMeter, type Task } from '../task.ts';
+import type { WriteOrderClaim, ClaimedLink, Cycle, WriteOrderProblem, Write } from './problem.ts';
 
 /**
  * A topological order of all transactions under the known edges and a changing set of claims. At
@@ -17,16 +23,16 @@ export class Schedule {
   readonly #transactions: number;
   /** 1 if each transaction has two nodes, otherwise 0. */
   readonly #shift: number;
-  readonly #meter: Meter;
-  readonly #place: Int32Array;
+  readonly #meter: WorkMeter;
+  readonly #position: Int32Array;
   readonly #nodeAt: Int32Array;
   /** The active claims, indexed by the writer of their second write. */
-  readonly #claims: (Claim[] | undefined)[] = [];
+  readonly #claims: (WriteOrderClaim[] | undefined)[] = [];
   /** For each node: the last traversal that reached it, and the edge that it took. */
   readonly #walk: Float64Array;
   readonly #next: Int32Array;
   readonly #kind: Uint8Array;
-  readonly #cause: (Claim | undefined)[] = [];
+  readonly #cause: (WriteOrderClaim | undefined)[] = [];
   #walks = 0;
   /** The current traversal: its target, the nodes reached, and the number of those expanded. */
   #end = 0;
@@ -35,13 +41,13 @@ export class Schedule {
   #reachedCount = 0;
   #expandedCount = 0;
 
-  private constructor(graph: Graph, transactions: number, meter: Meter) {
+  private constructor(graph: Graph, transactions: number, meter: WorkMeter) {
     const { size } = graph;
     this.#graph = graph;
     this.#transactions = transactions;
     this.#shift = graph.shift;
     this.#meter = meter;
-    this.#place = new Int32Array(size);
+    this.#position = new Int32Array(size);
     this.#nodeAt = new Int32Array(size);
     this.#walk = new Float64Array(size);
     this.#next = new Int32Array(size);
@@ -49,10 +55,14 @@ export class Schedule {
     this.#reached = new Int32Array(size);
   }
 
-  static *build({ edges, complete }: Problem, level: Level, meter: Meter): Task<Schedule> {
-    const { edges: kinds, isOfSnapshots = false } = RULES[level];
-    const graph = yield* (isOfSnapshots ? snapshotGraphOf : graphOf)(edges, kinds, meter);
-    const schedule = new Schedule(yield* reversed(graph, meter), edges.transactions, meter);
+  static *build(
+    { edges, complete }: WriteOrderProblem,
+    level: Level,
+    meter: WorkMeter,
+  ): Task<Schedule> {
+    const { edges: kinds, usesSnapshots = false } = LEVEL_RULES[level];
+    const graph = yield* (usesSnapshots ? buildSnapshotGraph : buildGraph)(edges, kinds, meter);
+    const schedule = new Schedule(yield* reverseGraph(graph, meter), edges.transactions, meter);
     yield* meter.each(edges.transactions, 1, () => schedule.#claims.push(undefined));
     yield* meter.each(graph.size, 1, () => schedule.#cause.push(undefined));
     yield* schedule.#arrange(complete);
@@ -65,16 +75,16 @@ export class Schedule {
   }
 
   /** Returns the transaction or junction at a position. */
-  transactionAt(place: number): number {
-    return (this.#nodeAt[place] as number) >> this.#shift;
+  transactionAt(position: number): number {
+    return (this.#nodeAt[position] as number) >> this.#shift;
   }
 
   beginOf(transaction: number): number {
-    return this.#place[transaction << this.#shift] as number;
+    return this.#position[transaction << this.#shift] as number;
   }
 
   commitOf(transaction: number): number {
-    return this.#place[this.#commitNode(transaction)] as number;
+    return this.#position[this.#commitNode(transaction)] as number;
   }
 
   /** Returns true if `second` starts after `first` commits and commits after its readers start. */
@@ -88,7 +98,7 @@ export class Schedule {
   }
 
   /** Returns the cycle that a claim would create, preferring one based on the oldest guesses. */
-  *cycleOf(claim: Claim): Task<Cycle | undefined> {
+  *findCycle(claim: WriteOrderClaim): Task<Cycle | undefined> {
     let best: Cycle | undefined;
     let guessLimit = Infinity;
     const { writer } = claim.second;
@@ -112,7 +122,7 @@ export class Schedule {
    *
    * @param onMoved - receives the transactions that moved to an earlier position, earliest first
    */
-  *add(claim: Claim, onMoved: (transactions: readonly number[]) => Task): Task {
+  *add(claim: WriteOrderClaim, onMoved: (transactions: readonly number[]) => Task): Task {
     const { writer } = claim.second;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
       this.#startWalk(claim, end, Infinity);
@@ -123,10 +133,10 @@ export class Schedule {
   }
 
   /** Deactivates a claim. No node moves, because the order still respects the remaining edges. */
-  remove(claim: Claim): void {
+  remove(claim: WriteOrderClaim): void {
     const { writer } = claim.second;
     this.#meter.steps += this.#claims[writer]?.length ?? 0;
-    this.#claims[writer] = this.#claims[writer]?.filter((its) => its !== claim);
+    this.#claims[writer] = this.#claims[writer]?.filter((other) => other !== claim);
   }
 
   #commitNode(transaction: number): number {
@@ -134,7 +144,7 @@ export class Schedule {
   }
 
   #put(node: number, at: number): void {
-    this.#place[node] = at;
+    this.#position[node] = at;
     this.#nodeAt[at] = node;
   }
 
@@ -174,12 +184,12 @@ export class Schedule {
 
   /** Moves the nodes just traversed before the traversal's target. Returns their transactions. */
   #moveReached(): readonly number[] {
-    const place = this.#place;
-    const first = place[this.#end] as number;
+    const position = this.#position;
+    const first = position[this.#end] as number;
     const count = this.#reachedCount;
     const moved = this.#reached;
     let free = first;
-    for (let i = 0; i < count; i++) free = Math.max(free, place[moved[i] as number] as number);
+    for (let i = 0; i < count; i++) free = Math.max(free, position[moved[i] as number] as number);
     this.#meter.steps += (free - first) >> 2;
     for (let at = free, i = count; at >= first; at--) {
       const node = this.#nodeAt[at] as number;
@@ -200,7 +210,7 @@ export class Schedule {
    * claim. It stops if it reaches `end` itself, and ignores claims that depend on guesses from
    * `guessLimit` on.
    */
-  #startWalk(claim: Claim, end: number, guessLimit: number): void {
+  #startWalk(claim: WriteOrderClaim, end: number, guessLimit: number): void {
     this.#walks++;
     this.#end = end;
     this.#guessLimit = guessLimit;
@@ -211,13 +221,13 @@ export class Schedule {
   /** Continues the traversal. Returns true if it was suspended at the end of a slice. */
   #continueWalk(): boolean {
     const { begin, to, kind } = this.#graph;
-    const place = this.#place;
+    const position = this.#position;
     while (this.#expandedCount < this.#reachedCount && this.#walk[this.#end] !== this.#walks) {
       const node = this.#reached[this.#expandedCount++] as number;
       for (let edge = begin[node] as number; edge < (begin[node + 1] as number); edge++) {
         const before = to[edge] as number;
         // If the known edges have a cycle, one of them points backwards and is ignored.
-        if ((place[before] as number) < (place[node] as number)) {
+        if ((position[before] as number) < (position[node] as number)) {
           this.#reach(before, node, kind[edge] as number, undefined);
         }
       }
@@ -235,7 +245,7 @@ export class Schedule {
   }
 
   /** Follows, backwards, the edges of a claim that end at a node. */
-  #follow(claim: Claim, node: number): void {
+  #follow(claim: WriteOrderClaim, node: number): void {
     const shift = this.#shift;
     const { first, second } = claim;
     if ((node & shift) === 0) this.#reach(this.#commitNode(first.writer), node, WRITE_WRITE, claim);
@@ -245,10 +255,10 @@ export class Schedule {
     }
   }
 
-  #reach(node: number, next: number, kind: number, cause: Claim | undefined): void {
+  #reach(node: number, next: number, kind: number, cause: WriteOrderClaim | undefined): void {
     this.#meter.steps++;
-    const place = this.#place;
-    if ((place[node] as number) < (place[this.#end] as number)) return;
+    const position = this.#position;
+    if ((position[node] as number) < (position[this.#end] as number)) return;
     if (this.#walk[node] === this.#walks) return;
     this.#walk[node] = this.#walks;
     this.#next[node] = next;
@@ -266,7 +276,7 @@ export class Schedule {
       const [kind, claim] = [this.#kind[node] as number, this.#cause[node]];
       node = this.#next[node] as number;
       const to = node >> this.#shift;
-      if (kind === INNER || to >= this.#transactions) continue;
+      if (kind === START_TO_COMMIT || to >= this.#transactions) continue;
       links.push({ from, to, kind, claim });
       from = to;
     } while (node !== end);

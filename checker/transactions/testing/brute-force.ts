@@ -1,5 +1,5 @@
 import { type Level, LEVELS } from '../levels.ts';
-import type { Objects, Setting, SmallStep, SmallTransaction } from './small-history.ts';
+import type { KeyType, HistoryAssumptions, SmallStep, SmallTransaction } from './small-history.ts';
 
 type Lists = ReadonlyMap<string, readonly number[]>;
 
@@ -12,24 +12,29 @@ const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
 /** Decides every level by trying all initial states, outcomes, orders and schedules. */
 export function levelsByBruteForce(
   all: readonly SmallTransaction[],
-  objects: Objects,
-  setting: Setting = {},
+  objects: KeyType,
+  setting: HistoryAssumptions = {},
 ): Readonly<Partial<Record<Level, boolean>>> {
-  const kept = new Set<Level>();
+  const satisfied = new Set<Level>();
   for (const initial of initialStates(all, objects, setting)) {
-    for (const decided of outcomes(all)) {
-      for (const level of levelsFrom(initial, decided, objects)) kept.add(level);
+    for (const decided of enumerateOutcomes(all)) {
+      for (const level of levelsFrom(initial, decided, objects)) satisfied.add(level);
     }
   }
   const verdicts = LEVELS.map((level) => {
     const weaker = setting.lacksRealTime === true ? WITHOUT_REAL_TIME[level] : undefined;
-    return [level, weaker === undefined ? kept.has(level) : kept.has(weaker) ? undefined : false];
+    return [
+      level,
+      weaker === undefined ? satisfied.has(level) : satisfied.has(weaker) ? undefined : false,
+    ];
   });
   return Object.fromEntries(verdicts);
 }
 
 /** Enumerates the outcomes: each crashed transaction committed (and stays `info`) or aborted. */
-function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTransaction[])[] {
+function enumerateOutcomes(
+  all: readonly SmallTransaction[],
+): readonly (readonly SmallTransaction[])[] {
   let histories = [all];
   for (const [i, transaction] of all.entries()) {
     if (transaction.outcome !== 'info') continue;
@@ -42,19 +47,20 @@ function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTra
 /** Enumerates the initial states. An unknown state is empty, or an unwritten prefix of a read. */
 function initialStates(
   all: readonly SmallTransaction[],
-  objects: Objects,
-  { initial = {} }: Setting,
+  objects: KeyType,
+  { initial = {} }: HistoryAssumptions,
 ): readonly Lists[] {
   const written = writtenBy(all);
   const reads = all.flatMap(({ steps }) => steps).filter((step) => step[0] === 'r');
   let states: readonly Lists[] = [new Map()];
   for (const [key, given] of Object.entries(initial)) {
     const prefixes = reads
-      .flatMap(([, read, values]) => (read === key ? [shown(values, objects)] : []))
+      .flatMap(([, read, values]) => (read === key ? [visibleValues(values, objects)] : []))
       .flatMap((values) => values.map((_, i) => values.slice(0, i + 1)))
       .filter((values) => values.every((value) => !written.has(`${key} ${value}`)));
     const distinct = new Map(prefixes.map((values) => [values.join(), values]));
-    const candidates = given === 'unknown' ? [[], ...distinct.values()] : [shown(given, objects)];
+    const candidates =
+      given === 'unknown' ? [[], ...distinct.values()] : [visibleValues(given, objects)];
     states = states.flatMap((state) => candidates.map((list) => new Map(state).set(key, list)));
   }
   return states;
@@ -64,14 +70,14 @@ function initialStates(
 function levelsFrom(
   initial: Lists,
   recorded: readonly SmallTransaction[],
-  objects: Objects,
+  objects: KeyType,
 ): ReadonlySet<Level> {
   let isPossible = true;
   const all = recorded.map((transaction) => ({
     ...transaction,
     steps: transaction.steps.map((step): SmallStep => {
       if (step[0] === 'append' || transaction.outcome !== 'ok') return step;
-      const [seen, state] = [shown(step[2], objects), initial.get(step[1]) ?? []];
+      const [seen, state] = [visibleValues(step[2], objects), initial.get(step[1]) ?? []];
       if (state.every((value, i) => seen[i] === value))
         return ['r', step[1], seen.slice(state.length)];
       // Only a write replaces the value of a register, and nothing removes elements from a list.
@@ -85,11 +91,14 @@ function levelsFrom(
   const found = new Set<Level>();
   for (const order of permutations(happened)) {
     const isOrdered = (isBefore: typeof sameProcess): boolean =>
-      order.every((later, i) => !order.slice(i + 1).some((its) => isBefore(its, later)));
+      order.every(
+        (later, i) => !order.slice(i + 1).some((candidate) => isBefore(candidate, later)),
+      );
     const isOfLists = objects === 'lists';
-    if (isOfLists ? isUncommitted(order, aborted) : writesAfterReads(order, aborted))
+    if (isOfLists ? satisfiesReadUncommitted(order, aborted) : writesAfterReads(order, aborted))
       found.add('read-uncommitted');
-    if (isOfLists ? isCommitted(order) : readsCommittedValues(order)) found.add('read-committed');
+    if (isOfLists ? satisfiesReadCommitted(order) : readsCommittedValues(order))
+      found.add('read-committed');
     if (!isSerial(order, objects)) continue;
     found.add('serializable').add('repeatable-read');
     if (isOrdered(sameProcess)) found.add('strong-session-serializable');
@@ -101,17 +110,17 @@ function levelsFrom(
     ['strong-snapshot-isolation', inRealTime],
   ] as const;
   for (const [level, isBefore] of snapshots)
-    if (hasSchedule(happened, isBefore, objects)) found.add(level);
+    if (hasSnapshotSchedule(happened, isBefore, objects)) found.add(level);
   return found;
 }
 
 /** Returns the values that a read sees. A register shows only the last value written. */
-function shown(values: readonly number[], objects: Objects): readonly number[] {
+function visibleValues(values: readonly number[], objects: KeyType): readonly number[] {
   return objects === 'lists' ? values : values.slice(-1);
 }
 
 function writtenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
-  const steps = some.flatMap((its) => its.steps);
+  const steps = some.flatMap((candidate) => candidate.steps);
   return new Set(steps.flatMap(([f, key, value]) => (f === 'append' ? [`${key} ${value}`] : [])));
 }
 
@@ -138,7 +147,7 @@ function writesAfterReads(
 function writtenAfter({ steps }: SmallTransaction, step: number, key: string): readonly number[] {
   return steps
     .slice(step)
-    .flatMap(([f, its, value]) => (f === 'append' && its === key ? value : []));
+    .flatMap(([f, candidate, value]) => (f === 'append' && candidate === key ? value : []));
 }
 
 /** Returns true if each register read sees nil, its own past write, or a committed value. */
@@ -174,19 +183,22 @@ function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {
 function run(
   { steps, outcome }: SmallTransaction,
   before: Lists,
-  objects: Objects,
+  objects: KeyType,
 ): Lists | undefined {
   const lists = new Map(before);
   for (const [f, key, value] of steps) {
     const list = lists.get(key) ?? [];
     if (f === 'append') lists.set(key, [...list, value]);
-    else if (outcome === 'ok' && shown(value, objects).join() !== shown(list, objects).join())
+    else if (
+      outcome === 'ok' &&
+      visibleValues(value, objects).join() !== visibleValues(list, objects).join()
+    )
       return undefined;
   }
   return lists;
 }
 
-function isSerial(order: readonly SmallTransaction[], objects: Objects): boolean {
+function isSerial(order: readonly SmallTransaction[], objects: KeyType): boolean {
   let lists: Lists | undefined = new Map();
   for (const each of order) lists = lists === undefined ? undefined : run(each, lists, objects);
   return lists !== undefined;
@@ -210,7 +222,10 @@ function appendsIn(
 }
 
 /** Returns true if all reads see prefixes of one append order, ignoring aborted appends. */
-function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<string>): boolean {
+function satisfiesReadUncommitted(
+  order: readonly SmallTransaction[],
+  aborted: ReadonlySet<string>,
+): boolean {
   const appends = appendsIn(order);
   return order.every(({ steps, outcome }) =>
     steps.every(([f, key, value]) => {
@@ -223,7 +238,7 @@ function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<
 }
 
 /** Returns true if all reads see only whole earlier transactions and their own past appends. */
-function isCommitted(order: readonly SmallTransaction[]): boolean {
+function satisfiesReadCommitted(order: readonly SmallTransaction[]): boolean {
   const appends = appendsIn(order);
   return order.every((reader, at) =>
     reader.steps.every(([f, key, value], step) => {
@@ -242,24 +257,27 @@ function isCommitted(order: readonly SmallTransaction[]): boolean {
  * Returns true if a snapshot isolation schedule exists: each transaction sees the state committed
  * at its start, and two transactions that append to the same key do not overlap.
  */
-function hasSchedule(
+function hasSnapshotSchedule(
   all: readonly SmallTransaction[],
   isBefore: (a: SmallTransaction, b: SmallTransaction) => boolean,
-  objects: Objects,
+  objects: KeyType,
 ): boolean {
   const writes = ({ steps }: SmallTransaction): readonly string[] =>
     steps.flatMap(([f, key]) => (f === 'append' ? [key] : []));
   const go = (
     lists: Lists,
     waiting: readonly SmallTransaction[],
-    open: readonly { readonly its: SmallTransaction; readonly changed: ReadonlySet<string> }[],
+    open: readonly {
+      readonly candidate: SmallTransaction;
+      readonly changed: ReadonlySet<string>;
+    }[],
   ): boolean => {
     if (waiting.length === 0 && open.length === 0) return true;
-    for (const [i, { its, changed }] of open.entries()) {
-      const keys = writes(its);
+    for (const [i, { candidate, changed }] of open.entries()) {
+      const keys = writes(candidate);
       if (keys.some((key) => changed.has(key))) return false;
       const after = new Map(lists);
-      for (const [f, key, value] of its.steps) {
+      for (const [f, key, value] of candidate.steps) {
         if (f === 'append') after.set(key, [...(after.get(key) ?? []), value]);
       }
       const others = open
@@ -267,12 +285,13 @@ function hasSchedule(
         .map((other) => ({ ...other, changed: other.changed.union(new Set(keys)) }));
       if (go(after, waiting, others)) return true;
     }
-    for (const [i, its] of waiting.entries()) {
-      const isEarly = [...waiting, ...open.map((other) => other.its)].some((other) =>
-        isBefore(other, its),
+    for (const [i, candidate] of waiting.entries()) {
+      const isEarly = [...waiting, ...open.map((other) => other.candidate)].some((other) =>
+        isBefore(other, candidate),
       );
-      if (isEarly || run(its, lists, objects) === undefined) continue;
-      if (go(lists, waiting.toSpliced(i, 1), [...open, { its, changed: new Set() }])) return true;
+      if (isEarly || run(candidate, lists, objects) === undefined) continue;
+      if (go(lists, waiting.toSpliced(i, 1), [...open, { candidate, changed: new Set() }]))
+        return true;
     }
     return false;
   };

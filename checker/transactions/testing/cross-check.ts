@@ -11,45 +11,45 @@ import {
   drawUnreadAppends,
 } from './draw-history.ts';
 import {
-  historyOf,
-  linesOf,
-  type Objects,
-  type Setting,
+  buildHistory,
+  toJsonLines,
+  type KeyType,
+  type HistoryAssumptions,
   type SmallTransaction,
 } from './small-history.ts';
 
 /** Checks a history, and throws if a reported cycle fails verification. */
-export function verified(
+export function checkAndVerifyCycles(
   small: readonly SmallTransaction[],
-  objects: Objects,
-  setting: Setting = {},
+  objects: KeyType,
+  setting: HistoryAssumptions = {},
   wanted: Level = 'strict-serializable',
 ): TransactionVerdict {
-  const history = historyOf(small, objects, setting);
+  const history = buildHistory(small, objects, setting);
   const verdict = checkTransactions(history, { wanted });
   if ('message' in verdict) throw new Error(verdict.message);
   const wrong = verdict.anomalies.find(({ cycle = [] }) => verifyCycle(history, cycle));
   if (wrong === undefined) return verdict;
-  const sentences = wrong.sentences.join('; ');
+  const explanation = wrong.sentences.join('; ');
   throw new Error(
-    `the ${wrong.name} cycle failed verification: ${sentences}\n${linesOf(small, objects)}`,
+    `the ${wrong.name} cycle failed verification: ${explanation}\n${toJsonLines(small, objects)}`,
   );
 }
 
 /** Checks a history, and throws if the checker and brute force disagree on any level. */
-export function agreed(
+export function checkAgainstBruteForce(
   small: readonly SmallTransaction[],
-  objects: Objects,
-  setting: Setting = {},
+  objects: KeyType,
+  setting: HistoryAssumptions = {},
   wanted?: Level,
 ): TransactionVerdict {
-  const verdict = verified(small, objects, setting, wanted);
+  const verdict = checkAndVerifyCycles(small, objects, setting, wanted);
   const expected = levelsByBruteForce(small, objects, setting);
-  const level = LEVELS.find((its) => verdict.levels[its] !== expected[its]);
+  const level = LEVELS.find((other) => verdict.levels[other] !== expected[other]);
   if (level === undefined) return verdict;
   throw new Error(
     `${level} is ${verdict.levels[level]}, but brute force ` +
-      `disagrees:\n${JSON.stringify({ ...setting, wanted })}\n${linesOf(small, objects)}`,
+      `disagrees:\n${JSON.stringify({ ...setting, wanted })}\n${toJsonLines(small, objects)}`,
   );
 }
 
@@ -61,13 +61,14 @@ export function drawCase(seed: number): ReturnType<typeof drawSetting> {
 }
 
 /** Compares random small histories with brute force. Returns the strongest levels that occurred. */
-export function compareRandom(objects: Objects, histories: number): ReadonlySet<Level> {
+export function compareRandom(objects: KeyType, histories: number): ReadonlySet<Level> {
   const strongest = new Set<Level>();
   for (let seed = 0; seed < histories; seed++) {
     const { small, setting } = drawCase(seed);
     // The verdicts must not depend on the level that is checked first.
     const wanted = LEVELS[Math.floor(seed / 3) % LEVELS.length];
-    for (const level of agreed(small, objects, setting, wanted).strongest) strongest.add(level);
+    for (const level of checkAgainstBruteForce(small, objects, setting, wanted).strongest)
+      strongest.add(level);
   }
   return strongest;
 }
@@ -78,16 +79,16 @@ export function compareRandom(objects: Objects, histories: number): ReadonlySet<
  */
 export function checkSimulated(
   level: Level,
-  objects: Objects,
+  objects: KeyType,
   histories: number,
 ): ReadonlySet<Level> {
   const broken = new Set<Level>();
   for (let seed = 0; seed < histories; seed++) {
     const load = { seed, transactions: 20 + ((7 * seed) % 240), hasDelays: seed % 3 === 2 };
-    const { levels } = verified(simulateDatabase(level, load), objects);
+    const { levels } = checkAndVerifyCycles(simulateDatabase(level, load), objects);
     if (levels[level] !== true)
       throw new Error(`${objects}, seed ${seed}: ${level} is ${levels[level]}`);
-    for (const its of LEVELS) if (levels[its] === false) broken.add(its);
+    for (const other of LEVELS) if (levels[other] === false) broken.add(other);
   }
   return broken;
 }

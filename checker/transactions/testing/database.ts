@@ -1,15 +1,15 @@
 import type { Level } from '../levels.ts';
-import { drawing } from './draw-history.ts';
+import { randomIntegers } from './draw-history.ts';
 import type { SmallStep, SmallTransaction } from './small-history.ts';
 
 interface Element {
   readonly value: number;
-  readonly by: Running;
+  readonly by: ActiveTransaction;
   /** The commit time of the element, or Infinity while it is uncommitted. */
   commit: number;
 }
 
-interface Running {
+interface ActiveTransaction {
   readonly process: number;
   readonly invoke: number;
   /** The time of the transaction's snapshot, at levels that use snapshots. */
@@ -19,7 +19,7 @@ interface Running {
   left: number;
 }
 
-interface Load {
+interface SimulatedWorkload {
   readonly seed: number;
   readonly transactions: number;
   readonly processes?: number;
@@ -36,13 +36,20 @@ interface Load {
  */
 export function simulateDatabase(
   level: Level,
-  { seed, transactions, processes = 6, keys = 3, tail = Infinity, hasDelays = false }: Load,
+  {
+    seed,
+    transactions,
+    processes = 6,
+    keys = 3,
+    tail = Infinity,
+    hasDelays = false,
+  }: SimulatedWorkload,
 ): readonly SmallTransaction[] {
-  const below = drawing(seed);
+  const below = randomIntegers(seed);
   const lists = new Map<string, Element[]>(
     Array.from({ length: keys }, (_, key) => [`k${key}`, []]),
   );
-  const running = new Map<number, Running>();
+  const running = new Map<number, ActiveTransaction>();
   const done: SmallTransaction[] = [];
   /** The latest time that each session has observed. */
   const seen = new Map<number, number>();
@@ -52,7 +59,7 @@ export function simulateDatabase(
   let values = 0;
   let crashes = 0;
 
-  const begin = (process: number, now: number): Running => {
+  const begin = (process: number, now: number): ActiveTransaction => {
     const oldest = /^str(?:ict|ong-snapshot)/.test(level)
       ? now
       : level.startsWith('strong-session')
@@ -61,49 +68,49 @@ export function simulateDatabase(
     const snapshot = Math.max(oldest, now - below(3) * below(40));
     return { process, invoke: now, snapshot, steps: [], left: 1 + below(4) };
   };
-  const isVisible = ({ by, commit }: Element, its: Running): boolean =>
-    isUncommitted || by === its || (commit < Infinity && (!hasSnapshots || commit <= its.snapshot));
+  const isVisible = ({ by, commit }: Element, txn: ActiveTransaction): boolean =>
+    isUncommitted || by === txn || (commit < Infinity && (!hasSnapshots || commit <= txn.snapshot));
   /** Executes the next operation. Returns false if the transaction must abort. */
-  const step = (its: Running): boolean => {
+  const step = (txn: ActiveTransaction): boolean => {
     const key = `k${below(keys)}`;
     const list = lists.get(key) ?? [];
-    its.left--;
+    txn.left--;
     if (below(2) === 0) {
-      const visible = list.filter((element) => isVisible(element, its));
-      its.steps.push(['r', key, visible.slice(-tail).map(({ value }) => value)]);
+      const visible = list.filter((element) => isVisible(element, txn));
+      txn.steps.push(['r', key, visible.slice(-tail).map(({ value }) => value)]);
       return true;
     }
-    const isLocked = list.some(({ by, commit }) => by !== its && commit === Infinity);
-    const isOutdated = hasSnapshots && list.some((element) => !isVisible(element, its));
+    const isLocked = list.some(({ by, commit }) => by !== txn && commit === Infinity);
+    const isOutdated = hasSnapshots && list.some((element) => !isVisible(element, txn));
     if (isLocked || isOutdated) return false;
-    list.push({ value: ++values, by: its, commit: Infinity });
-    its.steps.push(['append', key, values]);
+    list.push({ value: ++values, by: txn, commit: Infinity });
+    txn.steps.push(['append', key, values]);
     return true;
   };
   /** Validation: the reads must still be current at commit, unless the transaction is read-only. */
-  const isValid = (its: Running): boolean =>
+  const isValid = (txn: ActiveTransaction): boolean =>
     !isSerializable ||
-    its.steps.every(([f]) => f === 'r') ||
-    its.steps.every(([f, key]) =>
-      f === 'r' ? (lists.get(key) ?? []).every((element) => isVisible(element, its)) : true,
+    txn.steps.every(([f]) => f === 'r') ||
+    txn.steps.every(([f, key]) =>
+      f === 'r' ? (lists.get(key) ?? []).every((element) => isVisible(element, txn)) : true,
     );
-  const end = (its: Running, now: number, isCommitted: boolean): void => {
-    for (const [, key] of its.steps) {
+  const end = (txn: ActiveTransaction, now: number, isCommitted: boolean): void => {
+    for (const [, key] of txn.steps) {
       const list = lists.get(key) ?? [];
-      for (const element of list) if (element.by === its && isCommitted) element.commit = now;
+      for (const element of list) if (element.by === txn && isCommitted) element.commit = now;
       if (!isCommitted)
         lists.set(
           key,
-          list.filter(({ by }) => by !== its),
+          list.filter(({ by }) => by !== txn),
         );
     }
-    const hasWritten = its.steps.some(([f]) => f === 'append');
-    if (isCommitted) seen.set(its.process, hasWritten ? now : its.snapshot);
+    const hasWritten = txn.steps.some(([f]) => f === 'append');
+    if (isCommitted) seen.set(txn.process, hasWritten ? now : txn.snapshot);
     // The checker treats an observed crashed transaction as committed, so it must have committed.
     const isCrashed = below(30) === 0 && (isCommitted || !isUncommitted);
     const outcome = isCrashed ? 'info' : isCommitted ? 'ok' : 'fail';
     // After a crash, the client continues with a new process id.
-    const { process, steps, invoke } = its;
+    const { process, steps, invoke } = txn;
     const name = process + processes * (names.get(process) ?? 0);
     if (isCrashed) names.set(process, ++crashes);
     const complete = hasDelays ? now + below(10 * processes) + 0.5 : now;
@@ -115,12 +122,12 @@ export function simulateDatabase(
   for (let now = 1; done.length < transactions; now++) {
     const process = below(processes);
     if (now < (answered.get(process) ?? 0)) continue;
-    const its = running.get(process);
-    if (its === undefined) running.set(process, begin(process, now));
-    else if (its.left > 0 && step(its)) continue;
+    const txn = running.get(process);
+    if (txn === undefined) running.set(process, begin(process, now));
+    else if (txn.left > 0 && step(txn)) continue;
     else {
       running.delete(process);
-      end(its, now, its.left === 0 && its.steps.length > 0 && isValid(its) && below(15) > 0);
+      end(txn, now, txn.left === 0 && txn.steps.length > 0 && isValid(txn) && below(15) > 0);
     }
   }
   for (const { process, steps, invoke } of running.values()) {

@@ -1,8 +1,8 @@
 import { mulberry32 } from '../../testing/generate.ts';
-import type { Setting, SmallStep, SmallTransaction } from './small-history.ts';
+import type { HistoryAssumptions, SmallStep, SmallTransaction } from './small-history.ts';
 
 /** Returns a seeded generator of integers below a limit. */
-export function drawing(seed: number): (limit: number) => number {
+export function randomIntegers(seed: number): (limit: number) => number {
   const random = mulberry32(Math.imul(seed + 1, 0x9e3779b1));
   return (limit) => Math.floor(random() * limit);
 }
@@ -12,7 +12,7 @@ export function drawing(seed: number): (limit: number) => number {
  * append order per key, and occasionally an impossible result.
  */
 export function drawHistory(seed: number): readonly SmallTransaction[] {
-  const below = drawing(seed);
+  const below = randomIntegers(seed);
   const count = 2 + below(3);
   const keys = ['x', 'y'];
   const appends: Record<string, number[]> = { x: [], y: [] };
@@ -31,7 +31,7 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
     if (at + 1 < list.length) list.splice(at, 2, list[at + 1] ?? 0, list[at] ?? 0);
     if (below(6) === 0) list.pop();
   }
-  const places = shuffled(
+  const positions = shuffle(
     Array.from({ length: 2 * count }, (_, i) => i),
     below,
     below(2 * count),
@@ -52,19 +52,19 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
       if (below(60) === 0) seen.reverse();
       return ['r', key, seen];
     });
-    const [a = 0, b = 0] = [places[2 * i], places[2 * i + 1]];
+    const [a = 0, b = 0] = [positions[2 * i], positions[2 * i + 1]];
     const [invoke, complete] = [Math.min(a, b), Math.max(a, b)];
     // A process runs one transaction at a time.
     let process = i % processes;
     if ((ends[process] ?? -1) > invoke) process = i + 10;
     ends[process] = complete;
-    const luck = below(12);
+    const roll = below(12);
     return {
       process,
       steps,
       invoke,
       complete,
-      outcome: luck > 1 ? 'ok' : luck > 0 ? 'info' : 'fail',
+      outcome: roll > 1 ? 'ok' : roll > 0 ? 'info' : 'fail',
     };
   });
 }
@@ -74,7 +74,7 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
  * reads lack an element or swap two. Most such histories are borderline for read uncommitted.
  */
 export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
-  const below = drawing(seed);
+  const below = randomIntegers(seed);
   const lists = ['x', 'y'].map((key) => ({ key, values: [] as number[] }));
   const plans = Array.from({ length: 3 + below(2) }, () =>
     Array.from({ length: 2 + below(3) }, () => {
@@ -82,14 +82,14 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
       return { list, value: below(2) === 0 ? list.values.push(list.values.length + 1) : undefined };
     }),
   );
-  for (const { values } of lists) shuffled(values, below, below(2));
+  for (const { values } of lists) shuffle(values, below, below(2));
   return plans.map((plan, i) => ({
     process: i,
     steps: plan.map(({ list: { key, values }, value }): SmallStep => {
       if (value !== undefined) return ['append', key, value];
       const seen = values.slice(0, below(values.length + 2));
       if (below(12) === 0) seen.splice(below(seen.length), 1);
-      if (below(12) === 0) shuffled(seen, below, Math.min(1, seen.length));
+      if (below(12) === 0) shuffle(seen, below, Math.min(1, seen.length));
       if (below(40) === 0) seen.push(seen[0] ?? 99);
       return ['r', key, seen];
     }),
@@ -104,7 +104,7 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
  * append is read, so on lists only the write-order search can decide snapshot isolation.
  */
 export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
-  const below = drawing(seed);
+  const below = randomIntegers(seed);
   const count = 3 + below(3);
   return Array.from({ length: count }, (_, i) => ({
     process: i,
@@ -128,8 +128,8 @@ export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
 export function drawSetting(
   seed: number,
   plain: readonly SmallTransaction[],
-): { readonly small: readonly SmallTransaction[]; readonly setting: Setting } {
-  const below = drawing(~seed);
+): { readonly small: readonly SmallTransaction[]; readonly setting: HistoryAssumptions } {
+  const below = randomIntegers(~seed);
   const states = [[], [0], [0], [100, 101]];
   const drawState = (): readonly number[] => states[below(states.length)] ?? [];
   const actual = new Map(['x', 'y', 'z'].map((key) => [key, drawState()]));
@@ -149,7 +149,7 @@ export function drawSetting(
   };
 }
 
-function shuffled(
+function shuffle(
   list: number[],
   below: (limit: number) => number,
   swaps: number,
@@ -166,7 +166,7 @@ function shuffled(
  * not always the newest. On registers, the write order is mostly unknown, so the search decides.
  */
 export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
-  const below = drawing(seed);
+  const below = randomIntegers(seed);
   const lists = ['x', 'y', 'z'].map((key) => ({ key, values: [] as number[] }));
   return Array.from({ length: 5 + below(2) }, (_, i) => {
     const steps = lists.flatMap(({ key, values }): SmallStep[] => {
@@ -197,7 +197,7 @@ export function drawAtomicRun(
     keys,
   }: Readonly<Record<'transactions' | 'processes' | 'keys', number>>,
 ): readonly SmallTransaction[] {
-  const below = drawing(seed);
+  const below = randomIntegers(seed);
   const registers = new Map<string, readonly number[]>();
   const clients = Array.from({ length: processes }, (_, process) => ({ process, free: 0 }));
   const done: SmallTransaction[] = [];

@@ -2,12 +2,12 @@
 // (https://github.com/jepsen-io/elle: list_append_test.clj, rw_register_test.clj). Only the facts
 // are taken. Where Elle tests one function on values that nobody wrote, a writer is added.
 import type { Level } from '../levels.ts';
-import { agreed } from './cross-check.ts';
-import { type Objects, shortly } from './small-history.ts';
+import { checkAgainstBruteForce } from './cross-check.ts';
+import { type KeyType, parseTransactions } from './small-history.ts';
 
 /** A history with Elle's verdict. */
 export interface ElleCase {
-  readonly objects: Objects;
+  readonly objects: KeyType;
   /**
    * The history in the notation of `parseTransactions`. `|` separates concurrent transactions, and
    * `>` sequential ones.
@@ -106,25 +106,25 @@ const REGISTERS: readonly Row[] = [
   ['0:wx1 wy2 > 1:wx2 wy1 > 0:rx2 > 1:ry2', SESSION, 'G0', 'G-single-process'],
 ];
 
-function casesOf(objects: Objects, rows: readonly Row[]): readonly ElleCase[] {
+function toCases(objects: KeyType, rows: readonly Row[]): readonly ElleCase[] {
   return rows.map(([history, level, elle, gong]) => ({ objects, history, level, elle, gong }));
 }
 
 export const ELLE_CASES: readonly ElleCase[] = [
-  ...casesOf('lists', LISTS),
-  ...casesOf('registers', REGISTERS),
+  ...toCases('lists', LISTS),
+  ...toCases('registers', REGISTERS),
 ];
 
 /** Checks a case, and all its levels against brute force. Describes the error if there is one. */
-export function mistakeIn({
+export function checkElleCase({
   objects,
   history,
   level,
   elle,
   gong = elle,
 }: ElleCase): string | undefined {
-  const small = shortly(history.split(/ [|>] /), { isConcurrent: history.includes('|') });
-  const { anomalies, levels } = agreed(small, objects);
+  const small = parseTransactions(history.split(/ [|>] /), { isConcurrent: history.includes('|') });
+  const { anomalies, levels } = checkAgainstBruteForce(small, objects);
   const names = anomalies.map(({ name }) => name);
   const isRight =
     gong === 'none' ? levels[level] === true : levels[level] === false && names.includes(gong);

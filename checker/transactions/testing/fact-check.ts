@@ -1,16 +1,16 @@
 import type { ReportedAnomaly } from '../result.ts';
-import type { Objects, Setting, SmallTransaction } from './small-history.ts';
+import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
 import {
   ANOMALY_FORMS,
-  DOUBT_FORMS,
+  UNKNOWN_OUTCOME_FORMS,
   EDGE_FORMS,
   type Fields,
-  type Form,
+  type StatementForm,
   KeyFacts,
-  listText,
+  formatList,
   ORDER_FORMS,
-  type Scene,
-  visible,
+  type AnomalyContext,
+  visibleValues,
 } from './statements.ts';
 
 const MORE_ORDERS =
@@ -18,10 +18,13 @@ const MORE_ORDERS =
 const MORE_EDGES = /^… \d+ more$/;
 
 /** All forms of statements, as `checkFacts` returns them. */
-export const FORMS: readonly string[] = [
-  ...[...EDGE_FORMS, ...ORDER_FORMS, ...DOUBT_FORMS, ...Object.values(ANOMALY_FORMS).flat()].map(
-    ({ text }) => text,
-  ),
+export const STATEMENT_FORMS: readonly string[] = [
+  ...[
+    ...EDGE_FORMS,
+    ...ORDER_FORMS,
+    ...UNKNOWN_OUTCOME_FORMS,
+    ...Object.values(ANOMALY_FORMS).flat(),
+  ].map(({ text }) => text),
   MORE_ORDERS.source,
   MORE_EDGES.source,
 ];
@@ -35,7 +38,7 @@ const PLACEHOLDERS = {
 };
 const patterns = new Map<string, RegExp>();
 
-function patternOf({ text }: Form): RegExp {
+function compileForm({ text }: StatementForm): RegExp {
   const known = patterns.get(text);
   if (known !== undefined) return known;
   const source = text.replaceAll(/\{(\w)\}|[.()]/g, (all, name: string | undefined, at: number) => {
@@ -48,7 +51,7 @@ function patternOf({ text }: Form): RegExp {
   return pattern;
 }
 
-function must(holds: boolean, what: string): asserts holds {
+function assertFact(holds: boolean, what: string): asserts holds {
   if (!holds) throw new Error(what);
 }
 
@@ -61,33 +64,36 @@ function must(holds: boolean, what: string): asserts holds {
 export function checkFacts(
   anomaly: ReportedAnomaly,
   all: readonly SmallTransaction[],
-  objects: Objects,
-  setting: Setting,
+  objects: KeyType,
+  setting: HistoryAssumptions,
 ): readonly string[] {
-  const events = all.flatMap((its) => [{ at: its.invoke, its }, { at: its.complete }]);
+  const events = all.flatMap((entry) => [{ at: entry.invoke, its: entry }, { at: entry.complete }]);
   const lines = events.toSorted((a, b) => a.at - b.at);
   const named = anomaly.lines.map((line) => {
     const transaction = lines[line - 1]?.its;
-    must(transaction !== undefined, `line ${line} is not an invocation`);
+    assertFact(transaction !== undefined, `line ${line} is not an invocation`);
     return transaction;
   });
-  must(new Set(named).size === named.length, 'a transaction has two names');
-  const expected = named.map((its, i) => `line ${anomaly.lines[i]}, ${describe(its, objects)}`);
-  must(expected.join('\n') === anomaly.transactions.join('\n'), `expected ${expected.join('; ')}`);
+  assertFact(new Set(named).size === named.length, 'a transaction has two names');
+  const expected = named.map((entry, i) => `line ${anomaly.lines[i]}, ${describe(entry, objects)}`);
+  assertFact(
+    expected.join('\n') === anomaly.transactions.join('\n'),
+    `expected ${expected.join('; ')}`,
+  );
   return new FactCheck(anomaly, { all, named, objects, setting }).run();
 }
 
-function describe({ process, steps, outcome }: SmallTransaction, objects: Objects): string {
+function describe({ process, steps, outcome }: SmallTransaction, objects: KeyType): string {
   const operations = steps.map(([f, key, value]) => {
     if (f === 'append') return `${objects === 'lists' ? 'append' : 'w'} ${key} ${value}`;
     if (outcome !== 'ok') return `r ${key} ?`;
-    return `r ${key} ${objects === 'lists' ? listText(value) : (visible(value, objects)[0] ?? 'nil')}`;
+    return `r ${key} ${objects === 'lists' ? formatList(value) : (visibleValues(value, objects)[0] ?? 'nil')}`;
   });
   const fate = { ok: '', fail: ' (aborted)', info: ' (outcome unknown)' }[outcome];
   return `process ${process}: ${operations.join(', ')}${fate}`;
 }
 
-interface Statement<F extends Form> {
+interface Statement<F extends StatementForm> {
   readonly form: F;
   readonly fields: Fields;
   readonly key: string | null;
@@ -95,7 +101,7 @@ interface Statement<F extends Form> {
 
 class FactCheck {
   readonly #anomaly: ReportedAnomaly;
-  readonly #scene: Scene;
+  readonly #context: AnomalyContext;
   readonly #forms: string[] = [];
   /** The write orders that edges use, that need a reason, and that reasons prove or assume. */
   readonly #used = new Set<string>();
@@ -103,30 +109,30 @@ class FactCheck {
   readonly #proved = new Set<string>();
   readonly #assumed = new Set<string>();
 
-  constructor(anomaly: ReportedAnomaly, scene: Scene) {
+  constructor(anomaly: ReportedAnomaly, context: AnomalyContext) {
     this.#anomaly = anomaly;
-    this.#scene = scene;
+    this.#context = context;
   }
 
   run(): readonly string[] {
     const { count, edges, name, reasons, sentences } = this.#anomaly;
-    must(
+    assertFact(
       (count === null) === edges.length > 0,
       'an anomaly must have a count iff it is not a cycle',
     );
     if (edges.length > 0) this.#checkMainCycle();
-    else for (const sentence of sentences) this.#check(sentence, ANOMALY_FORMS[name] ?? []);
+    else for (const statement of sentences) this.#check(statement, ANOMALY_FORMS[name] ?? []);
     for (const reason of reasons) this.#checkReason(reason);
     if (this.#forms.includes(MORE_ORDERS.source)) return this.#forms;
     for (const order of this.#needed) {
-      must(
+      assertFact(
         this.#proved.has(order) || this.#assumed.has(order),
         `no reason justifies the write order ${order}`,
       );
     }
     if (this.#forms.includes(MORE_EDGES.source)) return this.#forms;
     for (const order of this.#assumed)
-      must(this.#used.has(order), `no edge uses the write order ${order}`);
+      assertFact(this.#used.has(order), `no edge uses the write order ${order}`);
     return this.#forms;
   }
 
@@ -137,20 +143,26 @@ class FactCheck {
       type: form.type,
       key,
     }));
-    must(JSON.stringify(drawn) === JSON.stringify(edges), 'the edges differ from the explanation');
+    assertFact(
+      JSON.stringify(drawn) === JSON.stringify(edges),
+      'the edges differ from the explanation',
+    );
     const types = edges.map(({ type }) => type);
     const shape = `${types.join(' ')} on ${new Set(edges.map(({ key }) => key)).size} keys`;
-    must(knownAs === null || SHAPES[knownAs] === shape, `${shape} is not a ${knownAs}`);
+    assertFact(
+      knownAs === null || COMMON_ANOMALY_SHAPES[knownAs] === shape,
+      `${shape} is not a ${knownAs}`,
+    );
     // With several cycles, the anomaly is named after the mildest.
-    must(
-      reasons.length > 0 || name === nameOf(types),
-      `the cycle should be classified as ${nameOf(types)}`,
+    assertFact(
+      reasons.length > 0 || name === classifyEdgeTypes(types),
+      `the cycle should be classified as ${classifyEdgeTypes(types)}`,
     );
   }
 
   #checkCycle(statements: readonly string[]): readonly Statement<(typeof EDGE_FORMS)[number]>[] {
-    const parts = statements.map((its) =>
-      MORE_EDGES.test(its) ? undefined : this.#check(its, EDGE_FORMS),
+    const parts = statements.map((entry) =>
+      MORE_EDGES.test(entry) ? undefined : this.#check(entry, EDGE_FORMS),
     );
     for (const [i, edge] of parts.entries()) {
       if (edge === undefined) {
@@ -159,12 +171,12 @@ class FactCheck {
       }
       const { form, fields, key } = edge;
       const previous = parts.at(i - 1)?.fields.u ?? fields.t;
-      must(
+      assertFact(
         previous === fields.t && fields.t !== fields.u,
         `this edge does not continue the cycle: ${statements[i]}`,
       );
-      const facts = new KeyFacts(this.#scene, key ?? '');
-      must(facts.transaction(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
+      const facts = new KeyFacts(this.#context, key ?? '');
+      assertFact(facts.transaction(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
       const order = `${key}: ${fields.a} < ${fields.b}`;
       this.#used.add(order);
       if (form.isOrderShown?.(facts, fields) === false) this.#needed.push(order);
@@ -175,7 +187,7 @@ class FactCheck {
   #checkReason(reason: string): void {
     const [head = '', cycle] = reason.split(': ');
     if (MORE_ORDERS.test(reason)) this.#forms.push(MORE_ORDERS.source);
-    else if (cycle === undefined) this.#check(reason, DOUBT_FORMS);
+    else if (cycle === undefined) this.#check(reason, UNKNOWN_OUTCOME_FORMS);
     else {
       const { key, fields } = this.#check(head, ORDER_FORMS);
       this.#proved.add(`${key}: ${fields.a} < ${fields.b}`);
@@ -184,14 +196,14 @@ class FactCheck {
     }
   }
 
-  #check<F extends Form>(text: string, forms: readonly F[]): Statement<F> {
+  #check<F extends StatementForm>(text: string, forms: readonly F[]): Statement<F> {
     for (const form of forms) {
-      const match = patternOf(form).exec(text);
+      const match = compileForm(form).exec(text);
       if (match === null) continue;
       const fields = match.groups as Fields;
       const key = match.groups?.['k']?.replace('key ', '') ?? null;
-      must(
-        form.holds(new KeyFacts(this.#scene, key ?? ''), fields, this.#scene),
+      assertFact(
+        form.holds(new KeyFacts(this.#context, key ?? ''), fields, this.#context),
         `untrue: ${text}`,
       );
       this.#forms.push(form.text);
@@ -201,13 +213,13 @@ class FactCheck {
   }
 }
 
-const SHAPES: Readonly<Record<string, string>> = {
+const COMMON_ANOMALY_SHAPES: Readonly<Record<string, string>> = {
   'read skew': 'read-write write-read on 2 keys',
   'write skew': 'read-write read-write on 2 keys',
   'long fork': 'read-write write-read read-write write-read on 2 keys',
 };
 
-function nameOf(types: readonly string[]): string {
+function classifyEdgeTypes(types: readonly string[]): string {
   const missed = types.filter((type) => type === 'read-write').length;
   const isAdjacent = [...types, types[0]].join().includes('read-write,read-write');
   const names = [types.includes('write-read') ? 'G1c' : 'G0', 'G-single'];

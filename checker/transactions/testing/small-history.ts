@@ -17,16 +17,16 @@ export interface SmallTransaction {
   readonly complete: number;
 }
 
-export const OBJECTS = ['lists', 'registers'] as const;
-export type Objects = (typeof OBJECTS)[number];
+export const KEY_TYPES = ['lists', 'registers'] as const;
+export type KeyType = (typeof KEY_TYPES)[number];
 
 /**
  * Formats the events as JSON lines. On registers, an append becomes a write and a read returns the
  * last element. A key that consists of digits becomes a number.
  */
-export function linesOf(
+export function toJsonLines(
   transactions: readonly SmallTransaction[],
-  objects: Objects = 'lists',
+  objects: KeyType = 'lists',
 ): string {
   const events = transactions.flatMap(({ process, steps: ofLists, outcome, invoke, complete }) => {
     const steps = ofLists.map(([f, name, value]) => {
@@ -34,10 +34,10 @@ export function linesOf(
       if (objects === 'lists') return [f, key, value];
       return f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value];
     });
-    const asked = steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step));
-    const value = outcome === 'ok' ? steps : asked;
+    const requested = steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step));
+    const value = outcome === 'ok' ? steps : requested;
     return [
-      { at: invoke, event: { type: 'invoke', process, f: 'txn', value: asked } },
+      { at: invoke, event: { type: 'invoke', process, f: 'txn', value: requested } },
       { at: complete, event: { type: outcome, process, f: 'txn', value } },
     ];
   });
@@ -47,7 +47,7 @@ export function linesOf(
     .join('');
 }
 
-export interface Checked {
+export interface CheckedHistory {
   readonly history: TransactionHistory;
   readonly verdict: TransactionVerdict;
 }
@@ -63,18 +63,18 @@ export function readText(text: string | Uint8Array): TransactionHistory {
 }
 
 /** The facts about a history other than its transactions. */
-export interface Setting {
+export interface HistoryAssumptions {
   /** The initial state of each key, by name. A register holds the last element of its list. */
   readonly initial?: Readonly<Record<string, readonly number[] | 'unknown'>>;
   readonly lacksRealTime?: boolean;
 }
 
-export function historyOf(
+export function buildHistory(
   transactions: readonly SmallTransaction[],
-  objects: Objects,
-  { initial = {}, lacksRealTime = false }: Setting = {},
+  objects: KeyType,
+  { initial = {}, lacksRealTime = false }: HistoryAssumptions = {},
 ): TransactionHistory {
-  const history = readText(linesOf(transactions, objects));
+  const history = readText(toJsonLines(transactions, objects));
   const states = new Map<number, readonly number[] | 'unknown'>();
   for (let key = 0; key < history.keys; key++) {
     const state = initial[history.nameOfKey(key)];
@@ -86,7 +86,7 @@ export function historyOf(
 }
 
 /** Parses and checks a history, and throws if it is malformed. */
-export function checkText(text: string | Uint8Array): Checked {
+export function checkText(text: string | Uint8Array): CheckedHistory {
   const history = readText(text);
   const verdict = checkTransactions(history);
   if ('message' in verdict) throw new Error(`${verdict.line}: ${verdict.message}`);
@@ -99,7 +99,7 @@ export function checkText(text: string | Uint8Array): Checked {
  * `ax1`, for register histories. By default, each transaction has its own process, and they run
  * sequentially unless `isConcurrent` is set.
  */
-export function shortly(
+export function parseTransactions(
   texts: readonly string[],
   { isConcurrent = false }: { readonly isConcurrent?: boolean } = {},
 ): readonly SmallTransaction[] {

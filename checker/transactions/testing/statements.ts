@@ -1,6 +1,6 @@
 // Every form of statement that an anomaly explanation can contain, with the facts that it asserts.
 // The facts are checked against the generated transactions, without any checker code.
-import type { Objects, Setting, SmallTransaction } from './small-history.ts';
+import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
 
 /** A write, or a read with a known result. A register read has at most one value. */
 interface Access {
@@ -12,17 +12,17 @@ interface Access {
 export class KeyFacts {
   readonly #all: readonly SmallTransaction[];
   readonly #named: readonly SmallTransaction[];
-  readonly #objects: Objects;
+  readonly #objects: KeyType;
   readonly #key: string;
   readonly initial: readonly number[] | 'unknown';
 
-  constructor(scene: Scene, key: string) {
-    this.#all = scene.all;
-    this.#named = scene.named;
-    this.#objects = scene.objects;
+  constructor(context: AnomalyContext, key: string) {
+    this.#all = context.all;
+    this.#named = context.named;
+    this.#objects = context.objects;
     this.#key = key;
-    const initial = scene.setting.initial?.[key] ?? [];
-    this.initial = initial === 'unknown' ? initial : visible(initial, scene.objects);
+    const initial = context.setting.initial?.[key] ?? [];
+    this.initial = initial === 'unknown' ? initial : visibleValues(initial, context.objects);
   }
 
   transaction(name: string): SmallTransaction {
@@ -32,7 +32,7 @@ export class KeyFacts {
   }
 
   /** Returns true if a transaction has accesses that match the patterns, in order. */
-  did(name: string, ...patterns: readonly Pattern[]): boolean {
+  performed(name: string, ...patterns: readonly AccessPattern[]): boolean {
     let matched = 0;
     for (const access of this.#accesses(this.transaction(name))) {
       if (patterns[matched]?.(access) === true) matched++;
@@ -63,54 +63,56 @@ export class KeyFacts {
     return steps.flatMap(([f, key, value]): Access[] => {
       if (key !== this.#key) return [];
       if (f === 'append') return [{ isWrite: true, values: [value] }];
-      return outcome === 'ok' ? [{ isWrite: false, values: visible(value, this.#objects) }] : [];
+      return outcome === 'ok'
+        ? [{ isWrite: false, values: visibleValues(value, this.#objects) }]
+        : [];
     });
   }
 }
 
-export interface Scene {
+export interface AnomalyContext {
   readonly all: readonly SmallTransaction[];
   /** The transactions that the explanation calls T1, T2 and so on. */
   readonly named: readonly SmallTransaction[];
-  readonly objects: Objects;
-  readonly setting: Setting;
+  readonly objects: KeyType;
+  readonly setting: HistoryAssumptions;
 }
 
-export function visible(values: readonly number[], objects: Objects): readonly number[] {
+export function visibleValues(values: readonly number[], objects: KeyType): readonly number[] {
   return objects === 'lists' ? values : values.slice(-1);
 }
 
-export function listText(values: readonly number[]): string {
+export function formatList(values: readonly number[]): string {
   return `[${(values.length > 12 ? [...values.slice(0, 6), '…', ...values.slice(-6)] : values).join(' ')}]`;
 }
 
-type Pattern = (access: Access) => boolean;
+type AccessPattern = (access: Access) => boolean;
 
-const anyWrite: Pattern = ({ isWrite }) => isWrite;
+const anyWrite: AccessPattern = ({ isWrite }) => isWrite;
 const wrote =
-  (value: string): Pattern =>
-  (its) =>
-    its.isWrite && its.values[0] === Number(value);
+  (value: string): AccessPattern =>
+  (entry) =>
+    entry.isWrite && entry.values[0] === Number(value);
 const read =
-  (holds: (values: readonly number[]) => boolean): Pattern =>
-  (its) =>
-    !its.isWrite && holds(its.values);
+  (holds: (values: readonly number[]) => boolean): AccessPattern =>
+  (entry) =>
+    !entry.isWrite && holds(entry.values);
 const isShownAs = (values: readonly number[], text: string): boolean =>
-  text === listText(values) || (values.length < 2 && text === String(values[0] ?? 'nil'));
-const readAs = (text: string): Pattern => read((values) => isShownAs(values, text));
-const readWith = (value: string): Pattern => read((values) => values.includes(Number(value)));
+  text === formatList(values) || (values.length < 2 && text === String(values[0] ?? 'nil'));
+const readAs = (text: string): AccessPattern => read((values) => isShownAs(values, text));
+const readWith = (value: string): AccessPattern => read((values) => values.includes(Number(value)));
 
 /** The values of a form's placeholders, as strings. */
 export type Fields = Readonly<Record<'t' | 'u' | 'a' | 'b' | 'n' | 'l' | 'm' | 'i' | 'j', string>>;
 
-export interface Form {
+export interface StatementForm {
   /** `{t}` and `{u}` are transactions, `{k}` is the key, `{a}` and `{b}` are values, `{n}` is a number, and the others are lists. */
   readonly text: string;
-  readonly holds: (key: KeyFacts, fields: Fields, scene: Scene) => boolean;
+  readonly holds: (key: KeyFacts, fields: Fields, context: AnomalyContext) => boolean;
 }
 
 /** The form of the statement for an edge from `{t}` to `{u}`. */
-export interface EdgeForm extends Form {
+export interface EdgeForm extends StatementForm {
   readonly type: string;
   /** For an edge that needs `{a}` written before `{b}`: whether the history proves that order. */
   readonly isOrderShown?: (key: KeyFacts, fields: Fields) => boolean;
@@ -136,12 +138,12 @@ export const EDGE_FORMS: readonly EdgeForm[] = [
   ...['appended', 'wrote'].map((verb): EdgeForm => ({
     type: 'write-read',
     text: `{t} ${verb} {a} to {k}, and {u} read that value`,
-    holds: (key, { t, u, a }) => key.did(t, wrote(a)) && key.did(u, readWith(a)),
+    holds: (key, { t, u, a }) => key.performed(t, wrote(a)) && key.performed(u, readWith(a)),
   })),
   {
     type: 'write-write',
     text: '{t} appended {a} to {k} before {u} appended {b} to it',
-    holds: (key, { t, u, a, b }) => key.did(t, wrote(a)) && key.did(u, wrote(b)),
+    holds: (key, { t, u, a, b }) => key.performed(t, wrote(a)) && key.performed(u, wrote(b)),
     isOrderShown: (key, { a, b }) =>
       key
         .reads()
@@ -150,26 +152,26 @@ export const EDGE_FORMS: readonly EdgeForm[] = [
   {
     type: 'write-write',
     text: '{t} wrote {a} to {k} before {u} wrote {b} to it',
-    holds: (key, { t, u, a, b }) => key.did(t, wrote(a)) && key.did(u, wrote(b)),
-    isOrderShown: (key, { u, a, b }) => key.did(u, readAs(a), wrote(b)),
+    holds: (key, { t, u, a, b }) => key.performed(t, wrote(a)) && key.performed(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) => key.performed(u, readAs(a), wrote(b)),
   },
   {
     type: 'read-write',
     text: '{t} read {k} before {u} appended {b} to it',
     holds: (key, { t, u, b }) =>
-      key.reads(t).some((list) => !list.includes(+b)) && key.did(u, wrote(b)),
+      key.reads(t).some((list) => !list.includes(+b)) && key.performed(u, wrote(b)),
   },
   {
     type: 'read-write',
     text: '{t} read {k} as {a} before {u} wrote {b} to it',
-    holds: (key, { t, u, a, b }) => key.did(t, readAs(a)) && key.did(u, wrote(b)),
-    isOrderShown: (key, { u, a, b }) => key.isInitial(a) || key.did(u, readAs(a), wrote(b)),
+    holds: (key, { t, u, a, b }) => key.performed(t, readAs(a)) && key.performed(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) => key.isInitial(a) || key.performed(u, readAs(a), wrote(b)),
   },
 ];
 
 /** The forms that introduce the cycle that would arise if `{b}` were written before `{a}`. */
-export const ORDER_FORMS: readonly Form[] = ['', 'in those alternative orders, '].flatMap(
-  (scope): Form[] => [
+export const ORDER_FORMS: readonly StatementForm[] = ['', 'in those alternative orders, '].flatMap(
+  (scope): StatementForm[] => [
     {
       text: `${scope}{a} was written to {k} before {b}, because the opposite order creates this cycle`,
       holds: (key, { a, b }) => a !== b && [+a, +b].every((value) => key.writes().includes(value)),
@@ -184,37 +186,42 @@ export const ORDER_FORMS: readonly Form[] = ['', 'in those alternative orders, '
   ],
 );
 
-const DOUBT =
+const UNKNOWN_OUTCOME_TEXT =
   'is unknown. If it aborted, a transaction read aborted data (G1a), which also violates read-committed';
 
-function isSeenCrashed(name: string, facts: KeyFacts, scene: Scene, only?: string): boolean {
+function isSeenCrashed(
+  name: string,
+  facts: KeyFacts,
+  context: AnomalyContext,
+  only?: string,
+): boolean {
   const { outcome, steps } = facts.transaction(name);
   const isSeen = steps.some(
     ([f, key, value]) =>
       f === 'append' &&
       (only === undefined || value === +only) &&
-      new KeyFacts(scene, key).reads().flat().includes(value),
+      new KeyFacts(context, key).reads().flat().includes(value),
   );
   return outcome === 'info' && isSeen;
 }
 
-export const DOUBT_FORMS: readonly Form[] = [
+export const UNKNOWN_OUTCOME_FORMS: readonly StatementForm[] = [
   {
-    text: `the outcome of {t} ${DOUBT}`,
-    holds: (key, { t }, scene) => isSeenCrashed(t, key, scene),
+    text: `the outcome of {t} ${UNKNOWN_OUTCOME_TEXT}`,
+    holds: (key, { t }, context) => isSeenCrashed(t, key, context),
   },
   {
-    text: `the outcome of {t}, which appended {a}, ${DOUBT}`,
-    holds: (key, { t, a }, scene) => isSeenCrashed(t, key, scene, a),
+    text: `the outcome of {t}, which appended {a}, ${UNKNOWN_OUTCOME_TEXT}`,
+    holds: (key, { t, a }, context) => isSeenCrashed(t, key, context, a),
   },
 ];
 
 /** Returns the forms for two contradictory reads, by two transactions or by one. */
-function twoReads(
+function twoReadForms(
   value: readonly [string, string],
   why: string,
   differ: (a: readonly number[], b: readonly number[], key: KeyFacts, fields: Fields) => boolean,
-): readonly Form[] {
+): readonly StatementForm[] {
   return ['T2', 'also'].map((second) => ({
     text: `T1 read {k} as {${value[0]}} and ${second} as {${value[1]}}: ${why}`,
     holds(key, fields) {
@@ -235,17 +242,17 @@ const isAborted = (key: KeyFacts, name: string): boolean =>
   key.transaction(name).outcome === 'fail';
 
 /** The statement forms of the anomalies that are not cycles, by anomaly name. */
-export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
+export const ANOMALY_FORMS: Readonly<Record<string, readonly StatementForm[]>> = {
   G1a: [
     {
       text: 'T1 read {a} in {k}, which T2 had appended, and T2 was aborted',
       holds: (key, { a }) =>
-        key.did('T1', readWith(a)) && key.did('T2', wrote(a)) && isAborted(key, 'T2'),
+        key.performed('T1', readWith(a)) && key.performed('T2', wrote(a)) && isAborted(key, 'T2'),
     },
     {
       text: 'T1 read {k} as {a}, which T2 had written, and T2 was aborted',
       holds: (key, { a }) =>
-        key.did('T1', readAs(a)) && key.did('T2', wrote(a)) && isAborted(key, 'T2'),
+        key.performed('T1', readAs(a)) && key.performed('T2', wrote(a)) && isAborted(key, 'T2'),
     },
   ],
   G1b: [
@@ -257,23 +264,26 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
     },
     {
       text: 'T1 read {k} as {a}, which T2 had written, and T2 then overwrote that value',
-      holds: (key, { a }) => key.did('T1', readAs(a)) && key.did('T2', wrote(a), anyWrite),
+      holds: (key, { a }) =>
+        key.performed('T1', readAs(a)) && key.performed('T2', wrote(a), anyWrite),
     },
   ],
   'dirty-update': [
     {
       text: 'T1 appended {b} to {k} after {a} and committed; T2 had appended {a} and was aborted',
       holds: (key, { a, b }) =>
-        key.did('T1', wrote(b)) &&
+        key.performed('T1', wrote(b)) &&
         key.transaction('T1').outcome === 'ok' &&
-        key.did('T2', wrote(a)) &&
+        key.performed('T2', wrote(a)) &&
         isAborted(key, 'T2') &&
         key.reads().some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
     },
     {
       text: 'T1 read {k} as {a}, updated it and committed; T2 had written that value and was aborted',
       holds: (key, { a }) =>
-        key.did('T1', readAs(a), anyWrite) && key.did('T2', wrote(a)) && isAborted(key, 'T2'),
+        key.performed('T1', readAs(a), anyWrite) &&
+        key.performed('T2', wrote(a)) &&
+        isAborted(key, 'T2'),
     },
   ],
   'lost-update': [
@@ -282,9 +292,9 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
       holds: (key) =>
         key.reads('T1').some((list) =>
           ['T1', 'T2'].every((name) =>
-            key.did(
+            key.performed(
               name,
-              read((its) => its.join() === list.join()),
+              read((entry) => entry.join() === list.join()),
               anyWrite,
             ),
           ),
@@ -292,21 +302,21 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
     },
     {
       text: 'T1 and T2 read {k} as {a}, and both then wrote to it',
-      holds: (key, { a }) => ['T1', 'T2'].every((name) => key.did(name, readAs(a), anyWrite)),
+      holds: (key, { a }) => ['T1', 'T2'].every((name) => key.performed(name, readAs(a), anyWrite)),
     },
   ],
   internal: [
     {
       text: 'T1 read {a} in {k} before appending that value itself',
-      holds: (key, { a }) => key.did('T1', readWith(a), wrote(a)),
+      holds: (key, { a }) => key.performed('T1', readWith(a), wrote(a)),
     },
     {
       text: 'T1 appended {a} to {k} and then read {l}, which does not end with {a}',
       holds: (key, { a, l }) =>
-        key.did(
+        key.performed(
           'T1',
           wrote(a),
-          read((list) => listText(list) === l && list.at(-1) !== +a),
+          read((list) => formatList(list) === l && list.at(-1) !== +a),
         ),
     },
     {
@@ -315,19 +325,19 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
     },
     {
       text: 'T1 read {k} as {a} before writing that value itself',
-      holds: (key, { a }) => key.did('T1', readAs(a), wrote(a)),
+      holds: (key, { a }) => key.performed('T1', readAs(a), wrote(a)),
     },
     {
       text: 'T1 wrote {k} as {a}, and then read {k} as {b}',
-      holds: (key, { a, b }) => a !== b && key.did('T1', wrote(a), readAs(b)),
+      holds: (key, { a, b }) => a !== b && key.performed('T1', wrote(a), readAs(b)),
     },
     {
       text: 'T1 read {k} as {a}, and then {k} as {b}',
-      holds: (key, { a, b }) => a !== b && key.did('T1', readAs(a), readAs(b)),
+      holds: (key, { a, b }) => a !== b && key.performed('T1', readAs(a), readAs(b)),
     },
   ],
   'incompatible-order': [
-    ...twoReads(
+    ...twoReadForms(
       ['l', 'm'],
       'neither is a prefix of the other (element {n} is {a} and {b})',
       (one, other, _, { n, a, b }) => a !== b && one[+n - 1] === +a && other[+n - 1] === +b,
@@ -336,13 +346,13 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show only the second',
       holds(key, { a, b }) {
         const seen = key.reads().flat();
-        return key.did('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a);
+        return key.performed('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a);
       },
     },
     {
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them in the opposite order',
       holds: (key, { a, b }) =>
-        key.did('T1', wrote(a), wrote(b)) &&
+        key.performed('T1', wrote(a), wrote(b)) &&
         key.reads().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
     },
   ],
@@ -357,43 +367,43 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
   'unwritten-element': [
     {
       text: 'T1 read {a} in {k} although no transaction appended it',
-      holds: (key, { a }) => key.did('T1', readWith(a)) && !key.writes().includes(+a),
+      holds: (key, { a }) => key.performed('T1', readWith(a)) && !key.writes().includes(+a),
     },
     {
       text: 'T1 read {k} as {a}, which no transaction wrote',
       holds: (key, { a }) =>
-        key.did('T1', readAs(a)) && !key.writes().includes(+a) && !key.isInitial(a),
+        key.performed('T1', readAs(a)) && !key.writes().includes(+a) && !key.isInitial(a),
     },
   ],
   'wrong-initial-state': [
     {
       text: 'T1 read {k} as nil, but its initial value is {a}',
       holds: (key, { a }) =>
-        key.did('T1', readAs('nil')) && key.initial !== 'unknown' && key.initial[0] === +a,
+        key.performed('T1', readAs('nil')) && key.initial !== 'unknown' && key.initial[0] === +a,
     },
     {
       text: 'T1 read {k} as {l}, which does not start with its initial state {i}',
       holds(key, { l, i }) {
         const { initial } = key;
-        if (initial === 'unknown' || listText(initial) !== i) return false;
-        return key.did(
+        if (initial === 'unknown' || formatList(initial) !== i) return false;
+        return key.performed(
           'T1',
-          read((list) => listText(list) === l && initial.some((its, at) => its !== list[at])),
+          read((list) => formatList(list) === l && initial.some((entry, at) => entry !== list[at])),
         );
       },
     },
-    ...twoReads(
+    ...twoReadForms(
       ['a', 'b'],
       'no transaction wrote either value, and a key has only one initial state',
       (_, __, key, { a, b }) => a !== b && key.isInitial(a) && key.isInitial(b),
     ),
-    ...twoReads(
+    ...twoReadForms(
       ['l', 'm'],
       'they start from different initial states, {i} and {j}',
       (one, other, key, { i, j }) =>
         i !== j &&
-        listText(unwrittenPrefix(one, key)) === i &&
-        listText(unwrittenPrefix(other, key)) === j,
+        formatList(unwrittenPrefix(one, key)) === i &&
+        formatList(unwrittenPrefix(other, key)) === j,
     ),
   ],
 };

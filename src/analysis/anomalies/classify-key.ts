@@ -1,13 +1,13 @@
 import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { checkCollection } from './collections.ts';
-import { allMissWrites, conclusiveReads } from './convergence.ts';
+import { allMissWrites, selectConclusiveReads } from './convergence.ts';
 import { checkCounter } from './counters.ts';
 import { checkLock } from './locks.ts';
 import {
   checkChunks,
   checkProvenance,
-  ELEMENTS,
+  COLLECTION_VALUES,
   REGISTER_VALUES,
   TRANSACTION_VALUES,
 } from './provenance.ts';
@@ -33,9 +33,9 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map([
   ['cas-register', REGISTER],
   ['kv', [...REGISTER, checkChunks]],
   ['txn-kv', [checkProvenance(TRANSACTION_VALUES)]],
-  ['set', [checkProvenance(ELEMENTS), checkCollection]],
-  ['append-list', [checkProvenance(ELEMENTS), checkCollection]],
-  ['queue', [checkProvenance(ELEMENTS), checkQueue]],
+  ['set', [checkProvenance(COLLECTION_VALUES), checkCollection]],
+  ['append-list', [checkProvenance(COLLECTION_VALUES), checkCollection]],
+  ['queue', [checkProvenance(COLLECTION_VALUES), checkQueue]],
   ['counter', [checkCounter]],
   ['lease-lock', [checkLock]],
 ]);
@@ -76,7 +76,7 @@ export async function classifyKey(
   };
   const rest = await applyRules(evidence);
   const finalRead = known.find((each) => evidence.isFinal(each) && isRead(each));
-  if (finalRead !== undefined && conclusiveReads(known, evidence).length === 0) {
+  if (finalRead !== undefined && selectConclusiveReads(known, evidence).length === 0) {
     const strong = evidence.withStrongReads();
     await applyRules(strong);
     if (strong.has('lost-write')) evidence.add('other', finalRead, () => UNCONFIRMED_LOSS);
@@ -123,7 +123,7 @@ async function findLostWrite(
   limits: SearchLimits,
 ): Promise<void> {
   const { model } = evidence;
-  const reads = conclusiveReads(operations, evidence);
+  const reads = selectConclusiveReads(operations, evidence);
   const [read] = reads;
   if (read === undefined || model.structure !== undefined) return;
   const mutations = operations.filter((each) => !isRead(each));

@@ -13,10 +13,10 @@ const cas = (from: Json, to: Json, applied = true): Step => ({
 });
 const call = (f: string, input: Json, output: Json = input): Step => ({ f, input, output });
 const dequeue = (output: Json): Step => call('dequeue', null, output);
-const UNANSWERED_DEQUEUE: Step = { f: 'dequeue', type: 'info' };
+const INDETERMINATE_DEQUEUE: Step = { f: 'dequeue', type: 'info' };
 const times = (count: number, step: Step): Step[] => Array.from({ length: count }, () => step);
 
-async function kindsOf(
+async function countAnomalyKinds(
   model: string,
   steps: readonly (Step | typeof FINAL)[],
   hasWeakReads = false,
@@ -147,10 +147,10 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
     'queue',
     [
       call('enqueue', 1),
-      UNANSWERED_DEQUEUE,
+      INDETERMINATE_DEQUEUE,
       call('enqueue', 2),
       dequeue(null),
-      UNANSWERED_DEQUEUE,
+      INDETERMINATE_DEQUEUE,
       FINAL,
       dequeue(null),
     ],
@@ -196,13 +196,13 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
 ])(
   'the classifier assigns the expected anomaly kinds to %s (%s)',
   async (_, model, steps, expected) => {
-    expect(await kindsOf(model, steps)).toEqual(expected);
+    expect(await countAnomalyKinds(model, steps)).toEqual(expected);
   },
 );
 
 test('a final read in a weak read mode proves a lost write only if the read was repeated', async () => {
   const missing = (count: number) =>
-    kindsOf('register', [write(1), FINAL, ...times(count, read(null))], true);
+    countAnomalyKinds('register', [write(1), FINAL, ...times(count, read(null))], true);
   expect(await missing(1)).toEqual({ 'stale-or-lost': 1, other: 1 });
   expect(await missing(5)).toEqual({ 'lost-write': 1 });
 });
@@ -213,7 +213,7 @@ test('reading an older value is not classified as a rollback if the store has se
     ...step,
     key: 'b',
   }));
-  expect(await kindsOf('register', [...undone, ...stale])).toEqual({
+  expect(await countAnomalyKinds('register', [...undone, ...stale])).toEqual({
     'stale-read': 1,
     'stale-or-lost': 1,
   });
@@ -222,7 +222,7 @@ test('reading an older value is not classified as a rollback if the store has se
 /**
  * Returns a history of 300 keys with one stale read each and a never-written value on the last key.
  */
-function manyKeys(): readonly HistoryEvent[] {
+function makeManyKeyHistory(): readonly HistoryEvent[] {
   const steps = Array.from({ length: 300 }, (_, i) =>
     [write(1), read(null), read(i === 299 ? 7 : 1)].map((step) => ({ ...step, key: `k${i}` })),
   );
@@ -230,7 +230,7 @@ function manyKeys(): readonly HistoryEvent[] {
 }
 
 test('the classifier also covers invalid keys that the verdict does not list', async () => {
-  const violations = await classifyEvents('register', manyKeys());
+  const violations = await classifyEvents('register', makeManyKeyHistory());
   expect(new Set(violations.map(({ key }) => key)).size).toBe(300);
   expect(violations.filter(({ kind }) => kind === 'value-never-written')).toMatchObject([
     { key: 'k299' },
@@ -238,6 +238,11 @@ test('the classifier also covers invalid keys that the verdict does not list', a
 });
 
 test('keys left unclassified when the budget expires get the anomaly kind `other`', async () => {
-  const violations = await classifyEvents('register', manyKeys(), {}, { ...NO_LIMITS, leftNs: 0 });
+  const violations = await classifyEvents(
+    'register',
+    makeManyKeyHistory(),
+    {},
+    { ...NO_LIMITS, leftNs: 0 },
+  );
   expect(violations).toMatchObject([{ kind: 'other', count: 300 }]);
 });

@@ -7,15 +7,15 @@ import {
   rowsByKey,
   Table,
 } from '../../../checker/index.ts';
-import { refusedOn } from '../../../checker/internal.ts';
+import { failedRowsOfKey } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { readHistory } from '../histories/read.ts';
-import { textAt } from '../histories/source.ts';
-import { Allowance, type Limits, ReadingStopped } from '../judge/allowance.ts';
+import { readText } from '../histories/source.ts';
+import { AnalysisBudget, type Limits, ReadingStopped } from '../judge/analysis-budget.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { culprits, type JudgeVerdict } from '../../results/verdict.ts';
+import { findCulprits, type JudgeVerdict } from '../../results/verdict.ts';
 import { classifyKey, strictModel } from './classify-key.ts';
 import type { InjectedFault } from './excuses.ts';
 import { makeLeaderKillTest } from './leader-kills.ts';
@@ -66,16 +66,16 @@ async function classifyHistory(
 ): Promise<readonly Violation[]> {
   const { transactions } = verdict;
   if (transactions?.by === 'balances') return classifyIsolation(transactions);
-  const allowance = new Allowance(run);
+  const allowance = new AnalysisBudget(run);
   try {
-    const { columns } = await readHistory(path, { onRead: () => allowance.requireMore() });
+    const { columns } = await readHistory(path, { onRead: () => allowance.throwIfExhausted() });
     allowance.endReading();
     return transactions === undefined
       ? await classifyKeys(columns, verdict, run, allowance)
       : classifyTransactions(transactions, columns, run, allowance);
   } catch (error) {
     if (!(error instanceof ReadingStopped || error instanceof UserError)) throw error;
-    if (transactions === undefined) return unclassified(verdict, new Set());
+    if (transactions === undefined) return makeUnclassifiedViolations(verdict, new Set());
     // Without the history, a stale read cannot be distinguished from a lost write.
     return classifyIsolation(transactions).map((each) =>
       each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
@@ -91,7 +91,7 @@ export async function classifyKeys(
   limits: SearchLimits,
 ): Promise<readonly Violation[]> {
   const model = MODELS.get(verdict.model);
-  if (model === undefined) return unclassified(verdict, new Set());
+  if (model === undefined) return makeUnclassifiedViolations(verdict, new Set());
   const named = new Set(verdict.failures.map(({ key }) => key));
   const undecided = new Set(verdict.unknown.map(({ key }) => key));
   let unnamed = verdict.keys.invalid - named.size;
@@ -129,7 +129,7 @@ export async function classifyKeys(
     }
   }
   const violations = [...found.values()].flatMap((each) => each.violations);
-  return [...violations, ...unclassified(verdict, new Set(found.keys()))];
+  return [...violations, ...makeUnclassifiedViolations(verdict, new Set(found.keys()))];
 }
 
 function keyNumber({ key }: Columns, rows: Int32Array): number {
@@ -144,15 +144,15 @@ function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] 
 function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
   const { refused } = columns;
   if (refused === undefined) return [];
-  return operationsAt(refused, refusedOn(refused, keyNumber(columns, rows)));
+  return operationsAt(refused, failedRowsOfKey(refused, keyNumber(columns, rows)));
 }
 
 /** Returns one violation of the kind `other` for each invalid key that is not in `classified`. */
-function unclassified(
+function makeUnclassifiedViolations(
   verdict: JudgeVerdict,
   classified: ReadonlySet<string | null>,
 ): readonly Violation[] {
-  const named = culprits(verdict)
+  const named = findCulprits(verdict)
     .filter(({ key }) => !classified.has(key))
     .map(({ key, operation: { f }, sentence }): Violation => {
       return { kind: 'other', key, f, count: 1, explanation: sentence };
@@ -165,7 +165,7 @@ function unclassified(
 /** Returns no events for a missing or damaged cluster log; the run's reports show that error. */
 async function readEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
   try {
-    return parseClusterLog(clusterLog, await textAt(clusterLog));
+    return parseClusterLog(clusterLog, await readText(clusterLog));
   } catch {
     return [];
   }

@@ -1,6 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
-import { conclusiveReads } from './convergence.ts';
+import { selectConclusiveReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
 import type { KeyEvidence } from './violation.ts';
 
@@ -24,7 +24,7 @@ export function checkCollection(
     for (const each of elements) lastSeen.set(each, Math.max(lastSeen.get(each) ?? 0, read.return));
   }
 
-  const finalReads = conclusiveReads(operations, evidence);
+  const finalReads = selectConclusiveReads(operations, evidence);
   const survivors = new Set(finalReads.flatMap((read) => [...elementsOf(read)]));
   // The elements that no later read returns. The search for further violations ignores them.
   const gone = new Set<string>();

@@ -10,7 +10,7 @@ export const FINAL_READ_ROUNDS_MIN = 5;
  * target allows stale reads, a final read may itself be stale, so it counts only if the run
  * repeated it while waiting for the nodes to converge.
  */
-export function conclusiveReads(
+export function selectConclusiveReads(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {

@@ -1,6 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
-import { conclusiveReads } from './convergence.ts';
-import { reportFailedWrite, reportInvented } from './provenance.ts';
+import { selectConclusiveReads } from './convergence.ts';
+import { reportFailedWrite, reportNeverWritten } from './provenance.ts';
 import { isRead } from './relaxation.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
@@ -35,11 +35,11 @@ export function checkCounter(
     if (isCount && !isTooHigh(operation)) reportFailedWrite(operation, evidence);
     else if (isCount && isRaised && count <= 2 * attempted(operation.return)) {
       evidence.add('duplicate', operation, () => 'counts more increments than were sent');
-    } else reportInvented(operation, evidence);
+    } else reportNeverWritten(operation, evidence);
     return false;
   });
 
-  const finalReads = conclusiveReads(completed, evidence);
+  const finalReads = selectConclusiveReads(completed, evidence);
   const finalCount = finalReads.reduce((max, read) => Math.max(max, countOf(read)), 0);
   const lost = increments.filter(({ outcome }) => outcome === 'ok').length - finalCount;
   if (finalReads[0] !== undefined && lost > 0) {

@@ -18,13 +18,13 @@ export interface ExcuseContext {
  * read observes it is indistinguishable from a lost write, and the update after a lost write acts
  * on the old version.
  */
-const IMPLIED: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
+const IMPLIED_KINDS: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'stale-read': ['stale-or-lost'],
   'lost-write': ['stale-or-lost', 'lost-update'],
 };
 
 function allowsKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): boolean {
-  return allowed.some((each) => each === kind || IMPLIED[each]?.includes(kind) === true);
+  return allowed.some((each) => each === kind || IMPLIED_KINDS[each]?.includes(kind) === true);
 }
 
 /** Whether one of the `wanted` faults (`kill`, or with a shape, `kill:all`) was injected. */
@@ -39,7 +39,7 @@ export function hasFault(
 }
 
 /** Whether an `--expect` entry matches the violation, regardless of the entry's expiry date. */
-export function covers(
+export function matchesExpectation(
   entry: Expectation,
   violation: Violation,
   { verdict, faults }: ExcuseContext,
@@ -71,7 +71,7 @@ export function summarizeViolations(
   const sums = new Map<string, FoundAnomaly>();
   for (const violation of violations) {
     const { kind, count, explanation } = violation;
-    const entry = entries.find((each) => covers(each, violation, context));
+    const entry = entries.find((each) => matchesExpectation(each, violation, context));
     const weakness = weaknesses.find(
       ({ allows, needsOldLeader }) =>
         allowsKind(allows, kind) &&

@@ -2,7 +2,7 @@ import type { Operation } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 
-const KILLING: ReadonlySet<string> = new Set(['kill', 'power']);
+const KILLING_FAULTS: ReadonlySet<string> = new Set(['kill', 'power']);
 
 /** After a fault heals, a deposed leader may need this long to learn of its successor. */
 const STEP_DOWN_NS = 2 * SECOND;
@@ -29,7 +29,7 @@ export function makeLeaderKillTest(events: readonly ClusterEvent[]): LeaderKillT
     faults.push({
       injectedNs: event.time,
       endNs: (healedNs.get(event.fault) ?? Infinity) + STEP_DOWN_NS,
-      killsLeader: KILLING.has(event.kind) && event.victims.some((node) => node === leader),
+      killsLeader: KILLING_FAULTS.has(event.kind) && event.victims.some((node) => node === leader),
     });
   }
   return ({ invokeTime, returnTime }) => {

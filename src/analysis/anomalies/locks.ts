@@ -35,7 +35,7 @@ export function checkLock(
     }
   }
   // A store that forgets a holder behaves as if the lock had expired.
-  return evidence.has('two-holders') ? operations.map(letExpire) : operations;
+  return evidence.has('two-holders') ? operations.map(makeLockExpiring) : operations;
 }
 
 function isHeldBeyond(
@@ -54,7 +54,7 @@ function tokenOf({ f, input }: Operation): Json {
   return f === 'renew' ? (listOf(input)[0] ?? null) : input;
 }
 
-function letExpire(operation: Operation): Operation {
+function makeLockExpiring(operation: Operation): Operation {
   if (operation.f === 'acquire') return { ...operation, input: LEASE };
   return operation.f === 'renew' ? { ...operation, input: [tokenOf(operation), LEASE] } : operation;
 }

@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
-import { isRead, weaken } from './relaxation.ts';
+import { isRead, makeIndeterminate } from './relaxation.ts';
 import type { KeyEvidence, Rule } from './violation.ts';
 
 /** Extracts the values that a model's operations write and observe, in a comparable form. */
@@ -15,7 +15,7 @@ export interface ValueFlow {
 export type Writers = ReadonlyMap<string, number>;
 
 /** The elements of sets, lists and queues. */
-export const ELEMENTS: ValueFlow = {
+export const COLLECTION_VALUES: ValueFlow = {
   writes: ({ f, input }) => (f === 'add' || f === 'append' || f === 'enqueue' ? [input] : []),
   observes(operation) {
     if (isRead(operation)) return listOf(operation.output);
@@ -38,14 +38,14 @@ export const REGISTER_VALUES: ValueFlow = {
 
 /** The pairs of key and value in the transactions of the model `txn-kv`. */
 export const TRANSACTION_VALUES: ValueFlow = {
-  writes: ({ input }) => pairsOf(input, ['write']),
-  observes: ({ output, applied }) => (applied ? pairsOf(output, ['if', 'read']) : []),
+  writes: ({ input }) => extractPairs(input, ['write']),
+  observes: ({ output, applied }) => (applied ? extractPairs(output, ['if', 'read']) : []),
 };
 
-function pairsOf(steps: Json, words: readonly Json[]): readonly Json[] {
+function extractPairs(steps: Json, stepTypes: readonly Json[]): readonly Json[] {
   return listOf(steps)
     .map((step) => listOf(step))
-    .filter(([word = null, , value]) => words.includes(word) && value !== null)
+    .filter(([stepType = null, , value]) => stepTypes.includes(stepType) && value !== null)
     .map((step) => step.slice(1));
 }
 
@@ -80,8 +80,8 @@ export function checkProvenance(flow: ValueFlow): Rule {
       if (foreign.length === 0) return [operation];
       const invented = foreign.filter((value) => isMissing(value, attempted));
       if (invented.length < foreign.length) reportFailedWrite(operation, evidence);
-      if (invented.length > 0) reportInvented(operation, evidence);
-      return isRead(operation) ? [] : [weaken(operation)];
+      if (invented.length > 0) reportNeverWritten(operation, evidence);
+      return isRead(operation) ? [] : [makeIndeterminate(operation)];
     });
   };
 }
@@ -95,11 +95,11 @@ export const checkChunks: Rule = (operations, evidence) => {
     const chunks = operation.outcome === 'ok' ? REGISTER_VALUES.observes(operation, writers) : [];
     if (new Set(chunks).size === chunks.length) return [operation];
     evidence.add('duplicate', operation, () => 'observed a write that was applied twice');
-    return isRead(operation) ? [] : [weaken(operation)];
+    return isRead(operation) ? [] : [makeIndeterminate(operation)];
   });
 };
 
-export function reportInvented(observer: Operation, evidence: KeyEvidence): void {
+export function reportNeverWritten(observer: Operation, evidence: KeyEvidence): void {
   evidence.add('value-never-written', observer, () => 'observed a value that was never written');
 }
 

@@ -1,6 +1,6 @@
 import type { Json, Model, Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
-import { conclusiveReads } from './convergence.ts';
+import { selectConclusiveReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
@@ -47,11 +47,11 @@ export function checkRegister(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
-  const { writes, observations } = relate(operations, evidence.model);
+  const { writes, observations } = matchWritesToReads(operations, evidence.model);
   const byInvocation = ({ operation }: Write): number => operation.invoke;
   const acknowledged = new RunningMaximum(writes, (w) => w.operation.return, byInvocation);
   const visible = new RunningMaximum(writes, (w) => w.appliedBy, byInvocation);
-  const lost = findLost(writes, observations, evidence);
+  const lost = findLostWrites(writes, observations, evidence);
   const dirtyReads = new Set<Operation>();
   for (const { operation, appliedBy } of observations) {
     const missed = [acknowledged, visible]
@@ -91,13 +91,13 @@ function isRolledBack(write: Write, observer: Operation, evidence: KeyEvidence):
  * Counts the acknowledged writes that are newer than the value of every final read. The run knows only
  * the writes when it decides to repeat a final read, so the order that other reads imply is no proof.
  */
-function findLost(
+function findLostWrites(
   writes: readonly Write[],
   observations: readonly Observation[],
   evidence: KeyEvidence,
 ): ReadonlySet<Write> {
   const observers = observations.map(({ operation }) => operation);
-  const reads = new Set(conclusiveReads(observers, evidence));
+  const reads = new Set(selectConclusiveReads(observers, evidence));
   const newest = observations
     .filter(({ operation }) => reads.has(operation))
     .toSorted(
@@ -118,7 +118,7 @@ function findLost(
   return new Set(lost);
 }
 
-function relate(
+function matchWritesToReads(
   operations: readonly Operation[],
   model: Model,
 ): { readonly writes: readonly Write[]; readonly observations: readonly Observation[] } {

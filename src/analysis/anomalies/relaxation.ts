@@ -24,7 +24,7 @@ export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {
 }
 
 /** Makes an operation's outcome unknown: it may take effect at any later time, or never. */
-export function weaken(operation: Operation): Operation {
+export function makeIndeterminate(operation: Operation): Operation {
   const unknown = { outcome: 'info', output: null, applied: true } as const;
   return { ...operation, ...unknown, return: Infinity, returnTime: Infinity };
 }

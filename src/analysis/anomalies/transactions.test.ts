@@ -15,14 +15,18 @@ import { classifyTransactions } from './transactions.ts';
 type Access = readonly [word: string, key: string, value: Json];
 
 function txn(...accesses: readonly Access[]): Step {
-  const input = accesses.map(([word, key, value]) => [word, key, word === 'r' ? null : value]);
+  const input = accesses.map(([stepType, key, value]) => [
+    stepType,
+    key,
+    stepType === 'r' ? null : value,
+  ]);
   return { f: 'txn', input, output: accesses, node: 'n1' };
 }
 
 const append = (value: number, key = 'x'): Access => ['append', key, value];
 const read = (value: Json, key = 'x'): Access => ['r', key, value];
 
-function kindsOf(
+function classifySteps(
   level: IsolationLevel,
   steps: readonly (Step | 'final')[],
   hasWeakReads = false,
@@ -51,7 +55,7 @@ const FAILOVER = [
 const WRITE_SKEW = [txn(read([], 'a'), append(1, 'b')), txn(read([], 'b'), append(1, 'a'))];
 
 test('the anomalies that lost transactions cause count as lost writes', () => {
-  expect(kindsOf('serializable', [...FAILOVER, 'final', txn(read([1, 4]))], true)).toEqual([
+  expect(classifySteps('serializable', [...FAILOVER, 'final', txn(read([1, 4]))], true)).toEqual([
     '2 lost-write',
   ]);
 });
@@ -64,7 +68,7 @@ test('a lost write does not hide unrelated transaction anomalies', () => {
     'final' as const,
     txn(read([1, 4])),
   ];
-  expect(kindsOf('serializable', steps)).toEqual([
+  expect(classifySteps('serializable', steps)).toEqual([
     '2 lost-write',
     '1 value-never-written',
     '1 write-skew',
@@ -73,13 +77,13 @@ test('a lost write does not hide unrelated transaction anomalies', () => {
 
 test('a single weak final read that misses the last append does not prove a lost write', () => {
   const steps = [txn(append(1)), txn(append(2)), 'final' as const, txn(read([1]))];
-  expect(kindsOf('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
-  expect(kindsOf('strict-serializable', steps)).toEqual(['1 lost-write']);
+  expect(classifySteps('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
+  expect(classifySteps('strict-serializable', steps)).toEqual(['1 lost-write']);
 });
 
 test('a write to a register is lost if the final read has an older value', () => {
   const steps = [txn(['w', 'x', 1]), txn(['w', 'x', 2]), 'final' as const, txn(read(1))];
-  expect(kindsOf('strict-serializable', steps)).toEqual(['1 lost-write']);
+  expect(classifySteps('strict-serializable', steps)).toEqual(['1 lost-write']);
 });
 
 test.each<[string, readonly Step[]]>([
@@ -96,5 +100,5 @@ test.each<[string, readonly Step[]]>([
     ],
   ],
 ])('the corresponding isolation anomaly is classified as %s', (kind, steps) => {
-  expect(kindsOf('snapshot-isolation', steps)).toEqual([`1 ${kind}`]);
+  expect(classifySteps('snapshot-isolation', steps)).toEqual([`1 ${kind}`]);
 });

@@ -11,12 +11,12 @@ import {
 } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation.ts';
+import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { SearchLimits } from './relaxation.ts';
 import type { Violation } from './violation.ts';
 
 /** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
-const KINDS: ReadonlyMap<string, AnomalyKind> = new Map([
+const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
   ['unwritten-element', 'value-never-written'],
   ['unwritten-balance', 'value-never-written'],
   ['duplicate-elements', 'duplicate'],
@@ -44,7 +44,7 @@ const INDEPENDENT_OF_LOSS: ReadonlySet<AnomalyKind> = new Set([
 ]);
 
 export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>): AnomalyKind {
-  return KINDS.get(name) ?? 'other';
+  return KIND_BY_ANOMALY_NAME.get(name) ?? 'other';
 }
 
 /** Returns the anomalies that violate the run's level. All cycles of one name count once. */
@@ -54,7 +54,7 @@ export function classifyIsolation(result: IsolationResult): readonly Violation[]
     key: null,
     f: 'txn',
     count: anomaly.count ?? 1,
-    explanation: anomalySentence(anomaly),
+    explanation: formatAnomaly(anomaly),
   }));
 }
 
@@ -87,7 +87,7 @@ export function classifyTransactions(
     count: lost.length,
     explanation,
   };
-  const rest = checkWithout(gone, columns, result, limits);
+  const rest = recheckWithoutValues(gone, columns, result, limits);
   if (rest === undefined) return [loss, ...reported];
   const isIndependent = ({ kind }: Violation): boolean => INDEPENDENT_OF_LOSS.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
@@ -119,10 +119,10 @@ function findLostWrites(
   const cursor = new Cursor(columns);
   for (let row = 0; row < columns.size; row++) {
     const { id, invoke, return: end, node, outcome, invokeTime } = cursor.at(row);
-    for (const [word, name = null, value = null] of stepsOf(cursor)) {
+    for (const [stepType, name = null, value = null] of stepsOf(cursor)) {
       const key = canonicalJson(name);
-      hasLists ||= word === 'append';
-      if (word !== 'r')
+      hasLists ||= stepType === 'append';
+      if (stepType !== 'r')
         writes.push({ id, invoke, return: end, node, key, value: canonicalJson(value) });
       else if (outcome === 'ok' && invokeTime >= finalReadsNs) {
         const final = finals.get(key) ?? { nodes: new Set(), values: new Set() };
@@ -132,11 +132,11 @@ function findLostWrites(
       }
     }
   }
-  const missing = [...Map.groupBy(writes, ({ key }) => key)].flatMap(([key, own]) => {
+  const missing = [...Map.groupBy(writes, ({ key }) => key)].flatMap(([key, keyWrites]) => {
     const final = finals.get(key);
     if (final === undefined) return [];
-    const shown = own.filter(({ value }) => final.values.has(value));
-    const others = own.filter(({ value }) => !final.values.has(value));
+    const shown = keyWrites.filter(({ value }) => final.values.has(value));
+    const others = keyWrites.filter(({ value }) => !final.values.has(value));
     // Final reads of transactions are not repeated, so a single weak read may just be stale.
     const isConclusive = !hasWeakReads || final.nodes.size > 1;
     if (hasLists) {
@@ -158,7 +158,7 @@ function findLostWrites(
  * Rechecks the history with an unknown outcome for every transaction that wrote or read a value in
  * `gone`. Returns undefined if the check did not finish.
  */
-function checkWithout(
+function recheckWithoutValues(
   gone: ReadonlySet<string>,
   columns: Columns,
   { isolation }: IsolationResult,

@@ -5,10 +5,10 @@ import { crc32 } from 'node:zlib';
 import { formatSize } from '../../lib/size.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { headOf, openFile, openPieces, type Source } from './byte-source.ts';
-import type { Archived } from './find-history.ts';
-import { archiveKind, notRead } from './packed.ts';
-import { reportOf } from './run-names.ts';
+import { readHead, openFile, openUnbufferedFile, type ByteSource } from './byte-source.ts';
+import type { ArchivePath } from './find-history.ts';
+import { detectArchiveKind, archiveError } from './compression.ts';
+import { findEtcdReportDirectory } from './run-names.ts';
 
 /** A file in an archive. Its content is readable only until the next file is requested. */
 export interface ArchivedFile {
@@ -28,36 +28,39 @@ const UNPACKED_BYTES_MAX = 8 * 2 ** 30;
  * compress better, so the first GiB is allowed at any ratio.
  */
 const RATIO_MAX = 500;
-const ZEROS_MAX = 2 ** 30;
+const ANY_RATIO_BYTES_MAX = 2 ** 30;
 const FILES_MAX = 200_000;
-const UNPACK = 'extract the archive and pass the history file';
+const FIX_EXTRACT = 'extract the archive and pass the history file';
 
 /**
  * Streams the files of an archive without writing to disk.
  *
  * @throws UserError GONG-E274 if the archive is damaged, encrypted, too large or has unsafe paths
  */
-export async function* archivedFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
+export async function* iterateArchive(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   let count = 0;
   const files = (await isZip(archive)) ? zipFiles(archive) : tarFiles(archive);
-  for await (const file of told(archive, files)) {
+  for await (const file of withUserErrors(archive, files)) {
     if (++count > FILES_MAX) {
-      throw notRead(`${archive} contains more than ${FILES_MAX} files`, {
+      throw archiveError(`${archive} contains more than ${FILES_MAX} files`, {
         why: 'Gong does not search archives with that many files',
-        fix: UNPACK,
+        fix: FIX_EXTRACT,
       });
     }
-    yield { ...file, read: () => told(archive, file.read()) };
+    yield { ...file, read: () => withUserErrors(archive, file.read()) };
   }
 }
 
 /** Forwards the items and converts errors of the archive libraries into user errors. */
-async function* told<T>(archive: string, parts: AsyncIterable<T>): AsyncGenerator<T, void, void> {
+async function* withUserErrors<T>(
+  archive: string,
+  items: AsyncIterable<T>,
+): AsyncGenerator<T, void, void> {
   try {
-    yield* parts;
+    yield* items;
   } catch (cause) {
     if (cause instanceof UserError || (cause instanceof Error && 'syscall' in cause)) throw cause;
-    throw notRead(`${archive} is damaged or truncated`, {
+    throw archiveError(`${archive} is damaged or truncated`, {
       why: errorMessage(cause),
       fix: 'download or copy the archive again',
       cause,
@@ -69,16 +72,16 @@ async function* told<T>(archive: string, parts: AsyncIterable<T>): AsyncGenerato
 export async function* readArchived({
   archive,
   inner,
-}: Archived): AsyncGenerator<Uint8Array, void, void> {
-  let isThere = false;
-  for await (const file of archivedFiles(archive)) {
-    if (file.name !== inner && reportOf(file.name) !== inner) continue;
+}: ArchivePath): AsyncGenerator<Uint8Array, void, void> {
+  let isFound = false;
+  for await (const file of iterateArchive(archive)) {
+    if (file.name !== inner && findEtcdReportDirectory(file.name) !== inner) continue;
     yield* file.read();
-    isThere = true;
+    isFound = true;
     if (file.name === inner) return;
   }
-  if (isThere) return;
-  throw notRead(`${archive} does not contain ${inner}`, {
+  if (isFound) return;
+  throw archiveError(`${archive} does not contain ${inner}`, {
     why: 'the archive has no file with that path',
     fix: `pass ${archive} alone to list the histories in it`,
   });
@@ -86,13 +89,13 @@ export async function* readArchived({
 
 async function isZip(archive: string): Promise<boolean> {
   await using source = await openFile(archive);
-  return archiveKind(await headOf(source)) === 'zip';
+  return detectArchiveKind(await readHead(source)) === 'zip';
 }
 
 /** Normalizes the path of an entry. Throws GONG-E274 if the path leaves the archive. */
-function nameOf(archive: string, name: string): string {
+function normalizeEntryPath(archive: string, name: string): string {
   if (name.split('/').includes('..')) {
-    throw notRead(`${archive} contains the unsafe path ${name}`, {
+    throw archiveError(`${archive} contains the unsafe path ${name}`, {
       why: 'the path leads out of the archive, so extracting it could overwrite other files',
       fix: 'recreate the archive without ".." in its paths',
     });
@@ -102,10 +105,10 @@ function nameOf(archive: string, name: string): string {
 
 /** Throws GONG-E274 if the unpacked size or the compression ratio exceeds its limit. */
 function requireSize(archive: string, unpacked: number, packed: number): void {
-  if (unpacked <= Math.min(UNPACKED_BYTES_MAX, ZEROS_MAX + RATIO_MAX * packed)) return;
-  throw notRead(`${archive} unpacks to more than ${formatSize(unpacked - 1)}`, {
+  if (unpacked <= Math.min(UNPACKED_BYTES_MAX, ANY_RATIO_BYTES_MAX + RATIO_MAX * packed)) return;
+  throw archiveError(`${archive} unpacks to more than ${formatSize(unpacked - 1)}`, {
     why: `this exceeds the size limit for ${formatSize(packed)} of compressed data`,
-    fix: UNPACK,
+    fix: FIX_EXTRACT,
   });
 }
 
@@ -118,29 +121,29 @@ async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
     for await (const entry of zip.eachEntry()) {
       const { generalPurposeBitFlag, fileNameRaw, extraFields } = entry;
       const given = getFileNameLowLevel(generalPurposeBitFlag, fileNameRaw, extraFields, false);
-      const name = nameOf(archive, given);
+      const name = normalizeEntryPath(archive, given);
       if (name.endsWith('/')) continue;
       yield {
         name,
         crc: entry.crc32,
         async *read() {
           if (entry.isEncrypted()) {
-            throw notRead(`${archive} is encrypted`, {
+            throw archiveError(`${archive} is encrypted`, {
               why: 'Gong cannot read password-protected archives',
-              fix: UNPACK,
+              fix: FIX_EXTRACT,
             });
           }
           if (!entry.canDecodeFileData()) {
-            throw notRead(`${name} in ${archive} uses an unsupported compression method`, {
+            throw archiveError(`${name} in ${archive} uses an unsupported compression method`, {
               why: `its compression method is ${entry.compressionMethod}, expected 8 (deflate)`,
-              fix: UNPACK,
+              fix: FIX_EXTRACT,
             });
           }
           requireSize(archive, entry.uncompressedSize, entry.compressedSize);
           let crc = 0;
-          for await (const piece of await zip.openReadStreamPromise(entry)) {
-            crc = crc32(piece as Buffer, crc);
-            yield piece as Buffer;
+          for await (const chunk of await zip.openReadStreamPromise(entry)) {
+            crc = crc32(chunk as Buffer, crc);
+            yield chunk as Buffer;
           }
           if (crc !== entry.crc32) throw new Error(`the checksum of ${name} does not match`);
         },
@@ -153,23 +156,23 @@ async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
 
 async function* tarFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   const { extract } = await import('tar-stream');
-  await using source = await openPieces(archive);
+  await using source = await openUnbufferedFile(archive);
   const tar = extract();
-  const fed = pipeline(
-    Readable.from(piecesOf(archive, source)),
+  const piping = pipeline(
+    Readable.from(readLimitedChunks(archive, source)),
     tar as unknown as NodeJS.WritableStream,
   );
   // The loop over the entries throws the same error.
-  fed.catch(() => undefined);
+  piping.catch(() => undefined);
   try {
     for await (const entry of tar) {
       const { type, linkname, name: given } = entry.header;
-      const pieces = entry[Symbol.asyncIterator]() as AsyncIterator<Uint8Array, void>;
-      const name = nameOf(archive, given);
+      const chunks = entry[Symbol.asyncIterator]() as AsyncIterator<Uint8Array, void>;
+      const name = normalizeEntryPath(archive, given);
       const read = async function* (): AsyncGenerator<Uint8Array, void, void> {
         // `for await` is avoided because leaving such a loop early would close the whole archive.
         for (;;) {
-          const { done, value } = await pieces.next();
+          const { done, value } = await chunks.next();
           if (done === true) return;
           yield value;
         }
@@ -182,17 +185,20 @@ async function* tarFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
       // The archive yields its next entry only after the current entry has been read completely.
       for await (const _ of read());
     }
-    await fed;
+    await piping;
   } finally {
     tar.destroy();
   }
 }
 
-async function* piecesOf(archive: string, source: Source): AsyncGenerator<Uint8Array, void, void> {
+async function* readLimitedChunks(
+  archive: string,
+  source: ByteSource,
+): AsyncGenerator<Uint8Array, void, void> {
   let unpacked = 0;
-  for (let piece = await source.next(); piece.length > 0; piece = await source.next()) {
-    unpacked += piece.length;
+  for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
+    unpacked += chunk.length;
     requireSize(archive, unpacked, source.position);
-    yield piece;
+    yield chunk;
   }
 }

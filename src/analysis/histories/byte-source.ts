@@ -3,7 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { UserError } from '../../lib/user-error.ts';
-import { MAGIC_BYTES, unpackerOf } from './packed.ts';
+import { MAGIC_BYTES, createDecompressor } from './compression.ts';
 
 /** The number of leading bytes used to detect the format. Logs may start with unrelated lines. */
 export const HEAD_BYTES: number = 1 << 16;
@@ -15,7 +15,7 @@ export const HEAD_BYTES: number = 1 << 16;
 const CHUNK_BYTES = 2 << 20;
 
 /** A stream of decompressed bytes from a file, a pipe or an archive. */
-export interface Source extends AsyncDisposable {
+export interface ByteSource extends AsyncDisposable {
   /** The stored size of the file in bytes (before decompression), if known. */
   readonly size: number | undefined;
   /** The number of stored bytes read so far. */
@@ -26,7 +26,7 @@ export interface Source extends AsyncDisposable {
 }
 
 /** Opens a file or named pipe, decompressing gzip and Zstandard. Throws system errors. */
-export async function openFile(path: string): Promise<Source> {
+export async function openFile(path: string): Promise<ByteSource> {
   if (statSync(path).isFIFO()) return openFifo(path);
   const file = await open(path);
   let size: number | undefined;
@@ -36,7 +36,8 @@ export async function openFile(path: string): Promise<Source> {
       ({ size } = found);
       const magic = new Uint8Array(4);
       const { bytesRead } = await file.read(magic, 0, magic.length, 0);
-      if (unpackerOf(magic.subarray(0, bytesRead)) === undefined) return new FileSource(file, size);
+      if (createDecompressor(magic.subarray(0, bytesRead)) === undefined)
+        return new FileSource(file, size);
     }
   } catch (error) {
     await file.close();
@@ -49,19 +50,19 @@ export async function openFile(path: string): Promise<Source> {
 /**
  * Reads a FIFO through a socket, because a blocked file read would keep the process from exiting.
  */
-async function openFifo(path: string): Promise<Source> {
+async function openFifo(path: string): Promise<ByteSource> {
   const { Socket } = await import('node:net');
   const fd = await promisify(openDescriptor)(path, 'r');
   return streamSource(new Socket({ fd, readable: true, writable: false }), undefined);
 }
 
 /** Like `openFile`, but every chunk has its own buffer. */
-export function openPieces(path: string): Promise<Source> {
+export function openUnbufferedFile(path: string): Promise<ByteSource> {
   return streamSource(createReadStream(path), undefined);
 }
 
 /** An uncompressed file that prefetches the next chunk while the caller uses the current one. */
-class FileSource implements Source {
+class FileSource implements ByteSource {
   readonly size: number;
   readonly isCompressed = false;
   position = 0;
@@ -98,36 +99,39 @@ class FileSource implements Source {
 }
 
 /** @param size - the length of the stream in bytes, if known */
-export async function streamSource(stream: Readable, size: number | undefined): Promise<Source> {
-  const pieces = stream.iterator({ destroyOnReturn: false });
+export async function streamSource(
+  stream: Readable,
+  size: number | undefined,
+): Promise<ByteSource> {
+  const chunks = stream.iterator({ destroyOnReturn: false });
   let position = 0;
-  const taken = async (): Promise<Buffer | undefined> => {
-    const { done, value } = (await pieces.next()) as IteratorResult<Buffer, undefined>;
+  const takeChunk = async (): Promise<Buffer | undefined> => {
+    const { done, value } = (await chunks.next()) as IteratorResult<Buffer, undefined>;
     if (done === true) return undefined;
     position += value.length;
     return value;
   };
   let head = Buffer.alloc(0);
   while (head.length < 4) {
-    const piece = await taken();
-    if (piece === undefined) break;
-    head = Buffer.concat([head, piece]);
+    const chunk = await takeChunk();
+    if (chunk === undefined) break;
+    head = Buffer.concat([head, chunk]);
   }
-  const unpacker = unpackerOf(head);
+  const decompressor = createDecompressor(head);
   const rest = async function* (): AsyncGenerator<Buffer, void, void> {
     if (head.length > 0) yield head;
-    for (let piece = await taken(); piece !== undefined; piece = await taken()) yield piece;
+    for (let chunk = await takeChunk(); chunk !== undefined; chunk = await takeChunk()) yield chunk;
   };
   // A caller that stops early does not see errors in the rest of the file.
-  unpacker?.on('error', () => undefined);
+  decompressor?.on('error', () => undefined);
   const unpacked =
-    unpacker === undefined
+    decompressor === undefined
       ? rest()
       : // Errors reach the caller through the iterator.
-        pipeline(rest, unpacker, () => undefined).iterator();
+        pipeline(rest, decompressor, () => undefined).iterator();
   return {
     size,
-    isCompressed: unpacker !== undefined,
+    isCompressed: decompressor !== undefined,
     get position() {
       return position;
     },
@@ -146,37 +150,37 @@ export async function streamSource(stream: Readable, size: number | undefined): 
 }
 
 /** Reads at least `bytes` leading bytes of a source, or the entire source if it is shorter. */
-export async function headOf(
-  source: Pick<Source, 'next'>,
+export async function readHead(
+  source: Pick<ByteSource, 'next'>,
   bytes: number = MAGIC_BYTES,
 ): Promise<Uint8Array> {
   let head = await source.next();
   if (head.length >= bytes) return head;
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let length = 0;
   while (head.length > 0) {
     // Copy the chunk, because the source may reuse its buffer.
-    pieces.push(new Uint8Array(head));
+    chunks.push(new Uint8Array(head));
     length += head.length;
     if (length >= bytes) break;
     head = await source.next();
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 /** Converts a system or decompression error to GONG-E101. Returns undefined for other errors. */
-export function unreadable(path: string, cause: unknown): UserError | undefined {
+export function toReadError(path: string, cause: unknown): UserError | undefined {
   if (!(cause instanceof Error) || !('code' in cause)) return undefined;
-  const isOfSystem = 'syscall' in cause;
-  const isOfUnpacker =
+  const isSystemError = 'syscall' in cause;
+  const isDecompressionError =
     /^(?:Z_|ZSTD_|ERR_ZLIB|ERR_TRAILING)/.test(String(cause.code)) || 'errno' in cause;
-  if (!isOfSystem && !isOfUnpacker) return undefined;
+  if (!isSystemError && !isDecompressionError) return undefined;
   return new UserError({
     kind: 'usage',
     code: 'GONG-E101',
-    what: isOfSystem ? `cannot read ${path}` : `cannot decompress ${path}`,
+    what: isSystemError ? `cannot read ${path}` : `cannot decompress ${path}`,
     why: cause.message,
-    fix: isOfSystem
+    fix: isSystemError
       ? 'pass the path of a history file or of a directory that contains one'
       : 'copy or compress the file again',
     cause,

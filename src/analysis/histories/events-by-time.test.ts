@@ -1,25 +1,29 @@
 import { expect, test } from 'vitest';
 import { pair, type HistoryEvent } from '../../../checker/index.ts';
 import { generateHistory } from '../../../checker/testing/generate.ts';
-import type { EventsRead } from './events.ts';
-import { eventsByTime } from './events-by-time.ts';
+import type { EventStreamSummary } from './events.ts';
+import { sortEventsByTime } from './events-by-time.ts';
 
-async function ordered(
+async function sortEvents(
   events: readonly HistoryEvent[],
   order?: 'lines' | 'time',
 ): Promise<readonly HistoryEvent[]> {
-  const source = async function* (): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
+  const source = async function* (): AsyncGenerator<
+    readonly HistoryEvent[],
+    EventStreamSummary,
+    void
+  > {
     yield events.slice(0, 3);
     yield events.slice(3);
     return { remarks: [] };
   };
   const all: HistoryEvent[] = [];
-  for await (const some of eventsByTime(source(), order)) all.push(...some);
+  for await (const some of sortEventsByTime(source(), order)) all.push(...some);
   return all;
 }
 
 /** Concatenates the events of each process, as if from separate logs, and renumbers them. */
-function joined(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+function concatenateByProcess(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const logs = Map.groupBy(events, ({ process }) => process);
   return [...logs.values()].flat().map((event, index) => ({ ...event, index }));
 }
@@ -28,8 +32,10 @@ test('sorting concatenated logs by time restores the original event order', asyn
   for (let seed = 0; seed < 20; seed++) {
     const options = { seed, model: 'register', operations: 20, processes: 3 } as const;
     const events = generateHistory(options).map((event, index) => ({ ...event, time: 10 * index }));
-    expect(await ordered(joined(events))).toEqual(events);
-    expect(await ordered(joined(events), 'lines')).toEqual(joined(events));
+    expect(await sortEvents(concatenateByProcess(events))).toEqual(events);
+    expect(await sortEvents(concatenateByProcess(events), 'lines')).toEqual(
+      concatenateByProcess(events),
+    );
   }
 });
 
@@ -39,7 +45,7 @@ test('events with equal timestamps keep their order within each process', async 
     ...event,
     time: Math.floor(index / 7),
   }));
-  const again = await ordered(joined(events), 'time');
+  const again = await sortEvents(concatenateByProcess(events), 'time');
   expect(again).toHaveLength(events.length);
   expect(pair(again).ok).toBe(true);
 });

@@ -1,6 +1,6 @@
 import { columnsOf, joinedLogs, pair, type HistoryEvent } from '../../../checker/index.ts';
-import type { EventsRead } from './events.ts';
-import type { Reading } from './read.ts';
+import type { EventStreamSummary } from './events.ts';
+import type { HistoryReadSettings } from './read.ts';
 
 /**
  * Sorts events by timestamp if the line order is not the real-time order, as in concatenated logs.
@@ -8,23 +8,23 @@ import type { Reading } from './read.ts';
  *
  * @param order - `time` always sorts; undefined sorts only concatenated logs
  */
-export async function* eventsByTime(
-  events: AsyncGenerator<readonly HistoryEvent[], EventsRead, void>,
-  order: Reading['order'],
-): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
+export async function* sortEventsByTime(
+  events: AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void>,
+  order: HistoryReadSettings['order'],
+): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
   const all: HistoryEvent[] = [];
   for (;;) {
     const step = await events.next();
     if (step.done === true) {
-      const isByTime = order === 'time' || (order === undefined && areJoined(all));
-      yield isByTime ? byTime(all) : all;
+      const isByTime = order === 'time' || (order === undefined && areConcatenatedLogs(all));
+      yield isByTime ? sortByTime(all) : all;
       return step.value;
     }
     for (const event of step.value) all.push(event);
   }
 }
 
-function areJoined(events: readonly HistoryEvent[]): boolean {
+function areConcatenatedLogs(events: readonly HistoryEvent[]): boolean {
   const paired = pair(events.map((event, index) => ({ ...event, index })));
   return paired.ok && joinedLogs(columnsOf(paired.history.operations))?.type === 'joined';
 }
@@ -33,15 +33,17 @@ function areJoined(events: readonly HistoryEvent[]): boolean {
  * Sorts events by timestamp. On a tie, invocations precede completions so that the operations count
  * as concurrent. The events of one process keep their order.
  */
-function byTime(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+function sortByTime(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const moments = Map.groupBy(events, ({ time }) => time);
-  const ordered = [...moments].toSorted(([a], [b]) => a - b).flatMap(([, its]) => atOnce(its));
+  const ordered = [...moments]
+    .toSorted(([a], [b]) => a - b)
+    .flatMap(([, its]) => orderSimultaneousEvents(its));
   // Times are relative to the first line, so an event on a later line may have a negative time.
   const origin = Math.min(0, ordered[0]?.time ?? 0);
   return ordered.map((event, index) => ({ ...event, index, time: event.time - origin }));
 }
 
-function atOnce(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+function orderSimultaneousEvents(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const ordered: HistoryEvent[] = [];
   let left = events;
   while (left.length > 0) {

@@ -12,12 +12,18 @@ import {
 } from '../../../checker/index.ts';
 import { isStrict } from '../../../checker/internal.ts';
 import { hasElleWrites } from '../../../checker/startup.ts';
-import { HEAD_BYTES, headOf } from './byte-source.ts';
-import { nilOf, notHistory, resolved, textOf, type Reading } from './read.ts';
-import { openSource, unreadable } from './source.ts';
+import { HEAD_BYTES, readHead } from './byte-source.ts';
+import {
+  resolveNilMeaning,
+  malformedHistoryError,
+  resolveReadOptions,
+  decodeHead,
+  type HistoryReadSettings,
+} from './read.ts';
+import { openSource, toReadError } from './source.ts';
 
 /** The information that is available only after the complete history has been read. */
-export interface EventsRead {
+export interface EventStreamSummary {
   /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
 }
@@ -36,36 +42,38 @@ interface Decoder {
  *
  * @throws UserError like `readHistory`
  */
-export async function* historyEvents(
+export async function* streamHistoryEvents(
   path: string,
-  reading: Reading = {},
-): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
+  reading: HistoryReadSettings = {},
+): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
   try {
     await using source = await openSource(path);
-    const head = await headOf(source, HEAD_BYTES);
-    const text = textOf(head);
+    const head = await readHead(source, HEAD_BYTES);
+    const text = decodeHead(head);
     // In Elle histories, a read of nil means that the key was absent.
-    const isOfElle = hasElleWrites(text) && nilOf(path, text, reading) === 'unknown';
-    const chosen: Reading = isOfElle ? { nil: 'absent', ...reading } : reading;
-    const { format, options, afterwards } = resolved(path, text, chosen);
-    const isOwn = format === 'jsonl' && isStrict(options);
-    const decoder = isOwn ? new OwnEvents(path) : new ForeignEvents(path, { format, ...options });
-    const told = (events: readonly HistoryEvent[]): readonly HistoryEvent[] =>
+    const isElle = hasElleWrites(text) && resolveNilMeaning(path, text, reading) === 'unknown';
+    const chosen: HistoryReadSettings = isElle ? { nil: 'absent', ...reading } : reading;
+    const { format, options, afterwards } = resolveReadOptions(path, text, chosen);
+    const isNative = format === 'jsonl' && isStrict(options);
+    const decoder = isNative
+      ? new NativeEventDecoder(path)
+      : new ForeignEventDecoder(path, { format, ...options });
+    const normalizeValues = (events: readonly HistoryEvent[]): readonly HistoryEvent[] =>
       afterwards.values === 'text'
         ? events.map((event) => ({ ...event, value: plainTexts(event.value) }))
         : events;
     for (let chunk = head; chunk.length > 0; chunk = await source.next()) {
-      yield told(decoder.push(chunk));
+      yield normalizeValues(decoder.push(chunk));
     }
-    yield told(decoder.end());
+    yield normalizeValues(decoder.end());
     return { remarks: decoder.remarks };
   } catch (cause) {
-    throw unreadable(path, cause) ?? cause;
+    throw toReadError(path, cause) ?? cause;
   }
 }
 
 /** Returns a validator that checks that events pair up into operations, without storing them. */
-function matching(): Matching<undefined> {
+function makePairingValidator(): Matching<undefined> {
   return new Matching({
     began: () => undefined,
     ended: () => undefined,
@@ -73,11 +81,11 @@ function matching(): Matching<undefined> {
   });
 }
 
-class OwnEvents implements Decoder {
+class NativeEventDecoder implements Decoder {
   readonly remarks = [];
   readonly #path: string;
   readonly #reader = new JsonlReader();
-  readonly #matching = matching();
+  readonly #matching = makePairingValidator();
 
   constructor(path: string) {
     this.#path = path;
@@ -86,7 +94,7 @@ class OwnEvents implements Decoder {
   push(chunk: Uint8Array): readonly HistoryEvent[] {
     const { events, error } = this.#reader.push(chunk);
     this.#check(events);
-    if (error !== undefined) throw notHistory(this.#path, { type: 'line', ...error });
+    if (error !== undefined) throw malformedHistoryError(this.#path, { type: 'line', ...error });
     return events;
   }
 
@@ -99,28 +107,32 @@ class OwnEvents implements Decoder {
   #check(events: readonly HistoryEvent[]): void {
     for (const event of events) {
       const error = this.#matching.add(event);
-      if (error !== undefined) throw notHistory(this.#path, { type: 'history', ...error });
+      if (error !== undefined)
+        throw malformedHistoryError(this.#path, { type: 'history', ...error });
     }
   }
 }
 
-const SPLIT_CLIENTS =
+const SPLIT_CLIENTS_NOTE =
   'a client gets a new process number after an info event and wherever its operations overlap ' +
   'or touch in time; check session guarantees on the original file';
 
-class ForeignEvents implements Decoder {
+class ForeignEventDecoder implements Decoder {
   readonly #path: string;
   readonly #reader: ReturnType<typeof openHistory>;
   readonly #completions: Completions | undefined;
   readonly #events: SettledEvents;
 
-  constructor(path: string, { format, ...options }: Reading & { readonly format: FormatName }) {
+  constructor(
+    path: string,
+    { format, ...options }: HistoryReadSettings & { readonly format: FormatName },
+  ) {
     this.#path = path;
     this.#completions = completionsOf(format, options);
     this.#events = new SettledEvents(this.#completions);
-    const its = matching();
-    const add: typeof its.add = (event, lineOf) => {
-      const error = its.add(event, lineOf);
+    const validator = makePairingValidator();
+    const add: typeof validator.add = (event, lineOf) => {
+      const error = validator.add(event, lineOf);
       if (error === undefined) this.#events.add(event);
       return error;
     };
@@ -132,7 +144,7 @@ class ForeignEvents implements Decoder {
     return [
       ...remarks,
       ...(this.#completions?.remarks(lines) ?? []),
-      ...(hasSplitClients ? [SPLIT_CLIENTS] : []),
+      ...(hasSplitClients ? [SPLIT_CLIENTS_NOTE] : []),
     ];
   }
 
@@ -146,7 +158,7 @@ class ForeignEvents implements Decoder {
 
   #taken(error: ReadError | undefined, isAll: boolean): readonly HistoryEvent[] {
     if (error !== undefined) {
-      throw notHistory(this.#path, {
+      throw malformedHistoryError(this.#path, {
         ...error,
         type: error.code === undefined ? 'line' : 'history',
       });

@@ -3,19 +3,30 @@ import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import { detectFormat, openHistory, PlainText, type FormatName } from '../../../checker/index.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { archivedFiles, type ArchivedFile } from './archive.ts';
+import { iterateArchive, type ArchivedFile } from './archive.ts';
 import { streamSource } from './byte-source.ts';
-import { oneClientAlone, severalHistories, type Archived, type Found } from './find-history.ts';
-import { notRead } from './packed.ts';
-import { historiesAmong, historyAmong, mayBeHistory, reportOf, splitPath } from './run-names.ts';
+import {
+  singleClientError,
+  severalHistoriesError,
+  type ArchivePath,
+  type HistoryLocation,
+} from './find-history.ts';
+import { archiveError } from './compression.ts';
+import {
+  findHistoriesByName,
+  selectHistoryFile,
+  mayBeHistory,
+  findEtcdReportDirectory,
+  splitPath,
+} from './run-names.ts';
 
 /** The number of leading bytes that are inspected to decide whether a file is a history. */
 const HEAD_BYTES = 1 << 16;
 
-interface Listing {
+interface ArchiveListing {
   readonly names: ReadonlySet<string>;
   /** The checksums of candidate history files, used to detect copies. */
-  readonly sums: ReadonlyMap<string, number>;
+  readonly checksums: ReadonlyMap<string, number>;
   /** The files whose first bytes parse as operations. */
   readonly readable: ReadonlySet<string>;
   readonly links: ReadonlyMap<string, string>;
@@ -27,20 +38,20 @@ interface Listing {
  * @throws UserError GONG-E272 (several histories), GONG-E273 (none), GONG-E274 (unreadable archive)
  *   or GONG-E110 (the file of one client of an etcd report)
  */
-export async function findArchived({ archive, inner }: Archived): Promise<Found> {
-  const listing = await listed(archive);
+export async function findArchived({ archive, inner }: ArchivePath): Promise<HistoryLocation> {
+  const listing = await listArchive(archive);
   const named = (name: string): string => `${archive}:${name}`;
-  const found = (name: string): Found => {
+  const found = (name: string): HistoryLocation => {
     const manifest = posix.join(posix.dirname(name), 'manifest.json');
     const isRun = /(?:^|\/)history\.jsonl/i.test(name) && listing.names.has(manifest);
     return { path: named(name), ...(isRun ? { manifest: named(manifest) } : {}) };
   };
-  const wanted = linkedTo(inner, listing.links);
+  const wanted = resolveLinks(inner, listing.links);
   if (listing.names.has(wanted)) {
-    const report = reportOf(wanted);
-    const clients = [...listing.names].filter((name) => reportOf(name) === report);
+    const report = findEtcdReportDirectory(wanted);
+    const clients = [...listing.names].filter((name) => findEtcdReportDirectory(name) === report);
     if (report !== undefined && clients.length > 1)
-      throw oneClientAlone(named(wanted), named(report));
+      throw singleClientError(named(wanted), named(report));
     return found(wanted);
   }
   const names = [...listing.names].filter(
@@ -48,98 +59,99 @@ export async function findArchived({ archive, inner }: Archived): Promise<Found>
   );
   if (wanted !== '.') {
     // As on disk, a history directly in the directory takes precedence over subdirectories.
-    const own = historyAmong(
+    const own = selectHistoryFile(
       names.filter((name) => splitPath(name)[0] === wanted).map((name) => splitPath(name)[1]),
     );
     if (own !== undefined) return found(`${wanted}/${own}`);
   }
-  const { runs, loose } = historiesAmong(names);
-  const read = loose.filter((name) => listing.readable.has(name));
-  const histories = withoutCopies([...runs, ...read], listing.sums);
+  const { runs, standalone } = findHistoriesByName(names);
+  const read = standalone.filter((name) => listing.readable.has(name));
+  const histories = dropCopies([...runs, ...read], listing.checksums);
   // A lone file is returned even if it does not look like a history, so that its reader reports
   // why.
-  const [first, ...others] = histories.length === 0 && loose.length === 1 ? loose : histories;
-  if (first === undefined) throw noHistory(archive, wanted, [...listing.names]);
+  const [first, ...others] =
+    histories.length === 0 && standalone.length === 1 ? standalone : histories;
+  if (first === undefined) throw noHistoryError(archive, wanted, [...listing.names]);
   if (others.length === 0) return found(first);
-  throw severalHistories(wanted === '.' ? archive : named(wanted), histories.map(named));
+  throw severalHistoriesError(wanted === '.' ? archive : named(wanted), histories.map(named));
 }
 
-async function listed(archive: string): Promise<Listing> {
+async function listArchive(archive: string): Promise<ArchiveListing> {
   const names = new Set<string>();
-  const sums = new Map<string, number>();
+  const checksums = new Map<string, number>();
   const readable = new Set<string>();
   const links = new Map<string, string>();
-  for await (const file of archivedFiles(archive)) {
+  for await (const file of iterateArchive(archive)) {
     if (file.link !== undefined) {
       links.set(file.name, file.link);
       continue;
     }
     if (names.has(file.name)) {
-      throw notRead(`${archive} contains ${file.name} twice`, {
+      throw archiveError(`${archive} contains ${file.name} twice`, {
         why: 'the archive has two entries with the same path',
         fix: 'extract the archive and pass the history file',
       });
     }
     names.add(file.name);
     if (!mayBeHistory(file.name)) continue;
-    const { head, isWhole, sum } = await looked(file);
-    sums.set(file.name, sum);
-    if (await beginsWithOperations(head, isWhole)) readable.add(file.name);
+    const { head, isComplete, sum } = await probeFile(file);
+    checksums.set(file.name, sum);
+    if (await beginsWithOperations(head, isComplete)) readable.add(file.name);
   }
-  return { names, sums, readable, links };
+  return { names, checksums, readable, links };
 }
 
 /** Reads the first bytes of an archived file and determines the checksum of the entire file. */
-async function looked(
+async function probeFile(
   file: ArchivedFile,
-): Promise<{ readonly head: Uint8Array; readonly isWhole: boolean; readonly sum: number }> {
-  const pieces: Uint8Array[] = [];
+): Promise<{ readonly head: Uint8Array; readonly isComplete: boolean; readonly sum: number }> {
+  const chunks: Uint8Array[] = [];
   let length = 0;
   let sum = 0;
-  let isWhole = true;
-  for await (const piece of file.read()) {
-    if (length < HEAD_BYTES) pieces.push(piece);
-    else isWhole = false;
-    if (!isWhole && file.crc !== undefined) break;
-    length += piece.length;
-    if (file.crc === undefined) sum = crc32(piece, sum);
+  let isComplete = true;
+  for await (const chunk of file.read()) {
+    if (length < HEAD_BYTES) chunks.push(chunk);
+    else isComplete = false;
+    if (!isComplete && file.crc !== undefined) break;
+    length += chunk.length;
+    if (file.crc === undefined) sum = crc32(chunk, sum);
   }
-  return { head: Buffer.concat(pieces), isWhole, sum: file.crc ?? sum };
+  return { head: Buffer.concat(chunks), isComplete, sum: file.crc ?? sum };
 }
 
-/** @param isWhole - true if `packed` is the entire file rather than its first bytes */
-async function beginsWithOperations(packed: Uint8Array, isWhole: boolean): Promise<boolean> {
+/** @param isComplete - true if `packed` is the entire file rather than its first bytes */
+async function beginsWithOperations(packed: Uint8Array, isComplete: boolean): Promise<boolean> {
   const text = new PlainText();
-  const bytes = Buffer.concat([text.push(await unpacked(packed)), text.end()]);
+  const bytes = Buffer.concat([text.push(await decompressHead(packed)), text.end()]);
   const format = detectFormat(new TextDecoder().decode(bytes));
   if (format === undefined) return false;
   // Even a complete file may end in a torn line.
-  return (isWhole && hasOperations(format, bytes, true)) || hasOperations(format, bytes, false);
+  return (isComplete && hasOperations(format, bytes, true)) || hasOperations(format, bytes, false);
 }
 
-function hasOperations(format: FormatName, bytes: Uint8Array, isWhole: boolean): boolean {
+function hasOperations(format: FormatName, bytes: Uint8Array, isComplete: boolean): boolean {
   let count = 0;
   const add = (): undefined => void count++;
   const reader = openHistory(format, {}, { add });
-  return reader.push(bytes) === undefined && reader.end(isWhole) === undefined && count > 0;
+  return reader.push(bytes) === undefined && reader.end(isComplete) === undefined && count > 0;
 }
 
 /** Decompresses as much as possible of the first bytes of a file. */
-async function unpacked(head: Uint8Array): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = [];
+async function decompressHead(head: Uint8Array): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
   try {
     await using source = await streamSource(Readable.from([head]), undefined);
-    for (let piece = await source.next(); piece.length > 0; piece = await source.next()) {
-      pieces.push(piece);
+    for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
+      chunks.push(chunk);
     }
   } catch {
     // The input is truncated on purpose. Real damage is reported when the entire file is read.
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 /** Follows links in a path, such as Jepsen's `store/latest`. */
-function linkedTo(name: string, links: ReadonlyMap<string, string>): string {
+function resolveLinks(name: string, links: ReadonlyMap<string, string>): string {
   let path = name;
   // The number of hops is limited because links may form a cycle.
   for (let left = 8; left > 0; left--) {
@@ -151,13 +163,13 @@ function linkedTo(name: string, links: ReadonlyMap<string, string>): string {
 }
 
 /** Drops duplicate files, keeping the original. Many archivers store links as copies. */
-function withoutCopies(names: readonly string[], sums: ReadonlyMap<string, number>): string[] {
+function dropCopies(names: readonly string[], checksums: ReadonlyMap<string, number>): string[] {
   const isLinked = (name: string): boolean => /(?:^|\/)(?:latest|current)\//.test(name);
   const seen = new Set<number>();
   return names
     .toSorted((a, b) => Number(isLinked(a)) - Number(isLinked(b)) || (a < b ? -1 : 1))
     .filter((name) => {
-      const sum = sums.get(name);
+      const sum = checksums.get(name);
       if (sum === undefined) return true;
       const isNew = !seen.has(sum);
       seen.add(sum);
@@ -166,12 +178,12 @@ function withoutCopies(names: readonly string[], sums: ReadonlyMap<string, numbe
 }
 
 /** The maximum number of files listed in an error message. */
-const NAMED_MAX = 5;
+const LISTED_FILES_MAX = 5;
 const ARCHIVES = /\.(?:zip|7z|rar|tar|tgz|tar\.\w+)$/i;
 const SPREADSHEETS = /^(?:xl\/workbook\.\w+|content\.xml)$/;
 
-function noHistory(archive: string, inner: string, names: readonly string[]): UserError {
-  const isThere = inner === '.' || names.some((name) => name.startsWith(`${inner}/`));
+function noHistoryError(archive: string, inner: string, names: readonly string[]): UserError {
+  const exists = inner === '.' || names.some((name) => name.startsWith(`${inner}/`));
   const nested = names.find((name) => ARCHIVES.test(name));
   const error = (what: string, why: string, fix: string): UserError =>
     new UserError({ kind: 'usage', code: 'GONG-E273', what, why, fix });
@@ -182,8 +194,8 @@ function noHistory(archive: string, inner: string, names: readonly string[]): Us
       'create the archive again',
     );
   }
-  if (!isThere) {
-    const why = `the archive contains ${listOf(names)}`;
+  if (!exists) {
+    const why = `the archive contains ${formatNames(names)}`;
     return error(
       `${archive} does not contain ${inner}`,
       why,
@@ -209,13 +221,13 @@ function noHistory(archive: string, inner: string, names: readonly string[]): Us
   return error(
     `no history in ${archive}`,
     'expected history.edn, history.jsonl or another file that starts with operations; found ' +
-      `${listOf(names)}`,
+      `${formatNames(names)}`,
     `name the history file, as in '${archive}:${names[0] ?? ''}'; gong explain-format lists ` +
       'the supported formats',
   );
 }
 
-function listOf(names: readonly string[]): string {
-  const more = names.length - NAMED_MAX;
-  return names.slice(0, NAMED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+function formatNames(names: readonly string[]): string {
+  const more = names.length - LISTED_FILES_MAX;
+  return names.slice(0, LISTED_FILES_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

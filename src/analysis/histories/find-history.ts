@@ -1,14 +1,14 @@
 import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { headOf, openFile, unreadable } from './byte-source.ts';
-import { archiveKind, MAGIC_BYTES } from './packed.ts';
-import { historyAmong } from './run-names.ts';
+import { readHead, openFile, toReadError } from './byte-source.ts';
+import { detectArchiveKind, MAGIC_BYTES } from './compression.ts';
+import { selectHistoryFile } from './run-names.ts';
 
 export const STANDARD_INPUT = '-';
 
 /** The location of the single history that a path refers to. */
-export interface Found {
+export interface HistoryLocation {
   /**
    * A file, or the directory of an etcd robustness report. A file in an archive is written as
    * `runs.zip:store/history.edn`.
@@ -18,21 +18,21 @@ export interface Found {
   readonly manifest?: string | undefined;
 }
 
-export interface Archived {
+export interface ArchivePath {
   readonly archive: string;
   /** The path inside the archive, separated by `/`; `.` is the root. */
   readonly inner: string;
 }
 
 /** The maximum number of histories listed in an error message. */
-const NAMED_MAX = 10;
+const LISTED_HISTORIES_MAX = 10;
 /** Limits on the search of a large directory. Test names may contain slashes, hence the depth. */
 const DEPTH_MAX = 5;
 const DIRECTORIES_MAX = 10_000;
 /** The name of the link to the most recent run, in both Jepsen and Gong. */
 const LATEST = 'latest';
 const MANIFEST = 'manifest.json';
-const OWN = 'history.jsonl';
+const GONG_HISTORY_FILE = 'history.jsonl';
 
 /**
  * Resolves a path to a history. The path may be a file, a Gong or Jepsen run directory, an etcd
@@ -43,28 +43,29 @@ const OWN = 'history.jsonl';
  * @throws UserError GONG-E272 (several histories), GONG-E273 (none), GONG-E274 (unreadable archive)
  *   or GONG-E101 (inaccessible path)
  */
-export async function findHistory(name: string): Promise<Found> {
+export async function findHistory(name: string): Promise<HistoryLocation> {
   try {
-    return await found(name);
+    return await resolveHistoryPath(name);
   } catch (cause) {
-    throw unreadable(name, cause) ?? cause;
+    throw toReadError(name, cause) ?? cause;
   }
 }
 
-async function found(name: string): Promise<Found> {
+async function resolveHistoryPath(name: string): Promise<HistoryLocation> {
   if (name === STANDARD_INPUT) return { path: name };
   const stats = statSync(name, { throwIfNoEntry: false });
-  if (stats?.isDirectory() === true) return inDirectory(name);
+  if (stats?.isDirectory() === true) return findInDirectory(name);
   if (stats?.isFile() === true && !(await isArchive(name))) return { path: name };
   if (stats?.isFile() === false) return { path: name };
-  const archived = stats === undefined ? await archivedPath(name) : { archive: name, inner: '.' };
+  const archived =
+    stats === undefined ? await parseArchivePath(name) : { archive: name, inner: '.' };
   if (archived === undefined) return { path: name };
   const { findArchived } = await import('./find-archived.ts');
   return findArchived(archived);
 }
 
 /** Parses `ARCHIVE:PATH`. Returns undefined if a file has that name or no prefix is an archive. */
-export async function archivedPath(name: string): Promise<Archived | undefined> {
+export async function parseArchivePath(name: string): Promise<ArchivePath | undefined> {
   if (!name.includes(':') || existsSync(name)) return undefined;
   for (let at = name.indexOf(':'); at >= 0; at = name.indexOf(':', at + 1)) {
     const archive = name.slice(0, at);
@@ -79,14 +80,14 @@ export async function archivedPath(name: string): Promise<Archived | undefined> 
 async function isArchive(file: string): Promise<boolean> {
   try {
     await using source = await openFile(file);
-    return archiveKind((await headOf(source)).subarray(0, MAGIC_BYTES)) !== undefined;
+    return detectArchiveKind((await readHead(source)).subarray(0, MAGIC_BYTES)) !== undefined;
   } catch {
     return false;
   }
 }
 
 /** Lists the per-client operation files of an etcd robustness report, if the directory is one. */
-export function clientFiles(directory: string): readonly string[] {
+export function listEtcdClientFiles(directory: string): readonly string[] {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
   return readdirSync(directory)
     .filter((name) => /^client-\d+$/.test(name))
@@ -94,41 +95,44 @@ export function clientFiles(directory: string): readonly string[] {
     .filter((file) => existsSync(file));
 }
 
-function inDirectory(directory: string): Found {
-  const own = runIn(directory);
+function findInDirectory(directory: string): HistoryLocation {
+  const own = findRunHistory(directory);
   if (own !== undefined) return own;
-  const runs = runsBelow(directory);
+  const runs = listRunDirectories(directory);
   const [first, ...others] = runs;
-  const its = first === undefined ? undefined : runIn(first);
-  if (its === undefined) throw noHistory(directory);
+  const its = first === undefined ? undefined : findRunHistory(first);
+  if (its === undefined) throw noHistoryError(directory);
   if (others.length === 0) return its;
   const latest = path.join(directory, LATEST);
-  throw severalHistories(directory, runs, existsSync(latest) ? latest : runs.at(-1));
+  throw severalHistoriesError(directory, runs, existsSync(latest) ? latest : runs.at(-1));
 }
 
 /** Returns the history in a run directory, or undefined if the directory is not a run. */
-function runIn(directory: string): Found | undefined {
-  if (clientFiles(directory).length > 0) return { path: directory };
+function findRunHistory(directory: string): HistoryLocation | undefined {
+  if (listEtcdClientFiles(directory).length > 0) return { path: directory };
   const names = readdirSync(directory);
   // These two files cannot be checked alone, but reading them produces a helpful error.
   const known =
-    historyAmong(names) ?? names.find((name) => /^(?:operations\.json|test\.jepsen)$/.test(name));
-  const isOurs = names.includes(MANIFEST);
-  const history = known ?? (isOurs ? OWN : undefined);
+    selectHistoryFile(names) ??
+    names.find((name) => /^(?:operations\.json|test\.jepsen)$/.test(name));
+  const isGongRun = names.includes(MANIFEST);
+  const history = known ?? (isGongRun ? GONG_HISTORY_FILE : undefined);
   if (history === undefined) return undefined;
   const manifest =
-    isOurs && history.toLowerCase().startsWith(OWN) ? path.join(directory, MANIFEST) : undefined;
+    isGongRun && history.toLowerCase().startsWith(GONG_HISTORY_FILE)
+      ? path.join(directory, MANIFEST)
+      : undefined;
   return { path: path.join(directory, history), manifest };
 }
 
 /** Lists the run directories below a directory, sorted by name and thus by time. Skips links. */
-function runsBelow(directory: string): readonly string[] {
+function listRunDirectories(directory: string): readonly string[] {
   const runs: string[] = [];
   let level = [directory];
   let left = DIRECTORIES_MAX;
   for (let depth = 0; depth < DEPTH_MAX && level.length > 0 && left > 0; depth++) {
     const below = level.flatMap((each) =>
-      entriesOf(each)
+      listEntries(each)
         .filter((entry) => entry.isDirectory() && !/^(?:\.|node_modules$)/.test(entry.name))
         .map(({ name }) => path.join(each, name)),
     );
@@ -144,13 +148,13 @@ function runsBelow(directory: string): readonly string[] {
 
 function isRun(directory: string): boolean {
   return (
-    historyAmong(entriesOf(directory).map(({ name }) => name)) !== undefined ||
-    clientFiles(directory).length > 0
+    selectHistoryFile(listEntries(directory).map(({ name }) => name)) !== undefined ||
+    listEtcdClientFiles(directory).length > 0
   );
 }
 
 /** Lists a directory. Returns no entries if it cannot be read. */
-function entriesOf(directory: string): readonly Dirent[] {
+function listEntries(directory: string): readonly Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true });
   } catch {
@@ -159,13 +163,16 @@ function entriesOf(directory: string): readonly Dirent[] {
 }
 
 /** @param example - the history that the error suggests to the user */
-export function severalHistories(
+export function severalHistoriesError(
   name: string,
   histories: readonly string[],
   example: string = histories[0] ?? name,
 ): UserError {
-  const more = histories.length - NAMED_MAX;
-  const listed = [...histories.slice(0, NAMED_MAX), ...(more > 0 ? [`and ${more} more`] : [])];
+  const more = histories.length - LISTED_HISTORIES_MAX;
+  const listed = [
+    ...histories.slice(0, LISTED_HISTORIES_MAX),
+    ...(more > 0 ? [`and ${more} more`] : []),
+  ];
   return new UserError({
     kind: 'usage',
     code: 'GONG-E272',
@@ -175,7 +182,7 @@ export function severalHistories(
   });
 }
 
-function noHistory(directory: string): UserError {
+function noHistoryError(directory: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E273',
@@ -189,7 +196,7 @@ function noHistory(directory: string): UserError {
 }
 
 /** Returns the error for one client's file, whose reads depend on the other clients' writes. */
-export function oneClientAlone(file: string, report: string): UserError {
+export function singleClientError(file: string, report: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E110',

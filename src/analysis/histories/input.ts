@@ -2,11 +2,11 @@ import { statSync } from 'node:fs';
 import { mayHaveTransactions } from '../../../checker/startup.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { HEAD_BYTES, headOf, type Source } from './byte-source.ts';
-import { openSource, STANDARD_INPUT, unreadable } from './source.ts';
+import { HEAD_BYTES, readHead, type ByteSource } from './byte-source.ts';
+import { openSource, STANDARD_INPUT, toReadError } from './source.ts';
 
 /** The limit for buffering a pipe whose first bytes show no transactions. */
-const COPY_BYTES_MAX = 16 << 20;
+const PIPE_BUFFER_BYTES_MAX = 16 << 20;
 
 /**
  * A file or pipe that can be reread from the start. A transaction history is reread if the fast
@@ -18,16 +18,16 @@ export class HistoryInput implements AsyncDisposable {
   readonly head: string;
   /** A guess based on `head`. It only determines which reader is tried first. */
   readonly mayHaveTransactions: boolean;
-  readonly #source: Source;
+  readonly #source: ByteSource;
   readonly #isPipe: boolean;
   readonly #onWait: ((waitedNs: number) => void) | undefined;
   /** All chunks read so far, for rereading. Undefined once buffering has stopped. */
-  #pieces: Uint8Array[] | undefined;
+  #chunks: Uint8Array[] | undefined;
   #bytes = 0;
 
   private constructor(
     path: string,
-    source: Source,
+    source: ByteSource,
     head: Uint8Array,
     onWait: ((waitedNs: number) => void) | undefined,
   ) {
@@ -37,7 +37,7 @@ export class HistoryInput implements AsyncDisposable {
     this.#source = source;
     this.#isPipe = isPipe(path);
     this.#onWait = onWait;
-    this.#pieces = head.length === 0 ? [] : [new Uint8Array(head)];
+    this.#chunks = head.length === 0 ? [] : [new Uint8Array(head)];
   }
 
   /**
@@ -46,15 +46,15 @@ export class HistoryInput implements AsyncDisposable {
    */
   static async open(path: string, onWait?: (waitedNs: number) => void): Promise<HistoryInput> {
     const begin = performance.now();
-    let source: Source | undefined;
+    let source: ByteSource | undefined;
     try {
       source = await openSource(path);
-      const input = new HistoryInput(path, source, await headOf(source, HEAD_BYTES), onWait);
+      const input = new HistoryInput(path, source, await readHead(source, HEAD_BYTES), onWait);
       input.#waited(begin);
       return input;
     } catch (cause) {
       await source?.[Symbol.asyncDispose]();
-      throw unreadable(path, cause) ?? cause;
+      throw toReadError(path, cause) ?? cause;
     }
   }
 
@@ -63,10 +63,10 @@ export class HistoryInput implements AsyncDisposable {
    *
    * @throws UserError GONG-E415 for a pipe that was too long to buffer
    */
-  async source(): Promise<Source> {
-    const copied = this.#pieces;
+  async source(): Promise<ByteSource> {
+    const copied = this.#chunks;
     if (copied === undefined) {
-      if (this.#isPipe) throw cannotRewind(this.path);
+      if (this.#isPipe) throw cannotRewindError(this.path);
       return openSource(this.path);
     }
     const source = this.#source;
@@ -83,7 +83,7 @@ export class HistoryInput implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#pieces = undefined;
+    this.#chunks = undefined;
     const closed = this.#source[Symbol.asyncDispose]();
     // A pending read of an idle pipe would block the close indefinitely.
     if (this.#isPipe) closed.then(undefined, () => undefined);
@@ -92,14 +92,15 @@ export class HistoryInput implements AsyncDisposable {
 
   async #next(): Promise<Uint8Array> {
     const begin = performance.now();
-    const piece = await this.#source.next();
+    const chunk = await this.#source.next();
     this.#waited(begin);
-    if (piece.length === 0) return piece;
-    this.#bytes += piece.length;
-    const isCopied = this.#isPipe && (this.mayHaveTransactions || this.#bytes <= COPY_BYTES_MAX);
-    if (isCopied) this.#pieces?.push(new Uint8Array(piece));
-    else this.#pieces = undefined;
-    return piece;
+    if (chunk.length === 0) return chunk;
+    this.#bytes += chunk.length;
+    const isCopied =
+      this.#isPipe && (this.mayHaveTransactions || this.#bytes <= PIPE_BUFFER_BYTES_MAX);
+    if (isCopied) this.#chunks?.push(new Uint8Array(chunk));
+    else this.#chunks = undefined;
+    return chunk;
   }
 
   #waited(sinceMs: number): void {
@@ -118,7 +119,7 @@ export function isPipe(path: string): boolean {
   }
 }
 
-function cannotRewind(path: string): UserError {
+function cannotRewindError(path: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E415',

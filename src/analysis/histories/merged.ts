@@ -11,7 +11,7 @@ import type { HistoryInput } from './input.ts';
 import {
   type ReadHistory,
   type ReadHistoryOptions,
-  type Reading,
+  type HistoryReadSettings,
   readInput,
   type RepeatableHistory,
 } from './read.ts';
@@ -51,7 +51,7 @@ export async function readLogs(
   isByTime: boolean,
   options: Options,
 ): Promise<MergedHistory> {
-  const logs = await readAlike(inputs, options);
+  const logs = await readWithCommonShape(inputs, options);
   const first = defined(logs[0], 'a history has a file').history;
   const { reading } = first;
   const hasKeys = logs.some(({ history }) => history.columns.keys.length > 0);
@@ -68,13 +68,13 @@ export async function readLogs(
     isTransactional: some('isTransactional'),
     hasCompletionsOnly: isUntimed,
   };
-  const timed = isUntimed ? undefined : await withClocks(active, options);
-  return { shape, reading, hasKeys, ordered: joined(timed ?? active, shape) };
+  const timed = isUntimed ? undefined : await alignClocks(active, options);
+  return { shape, reading, hasKeys, ordered: mergeLogs(timed ?? active, shape) };
 }
 
 type Shape = NonNullable<ReadHistory['shape']>;
 
-function joined(
+function mergeLogs(
   logs: readonly (Log & Partial<TimedLog>)[],
   shape: Shape,
 ): MergedHistory['ordered'] {
@@ -107,14 +107,15 @@ function joined(
     // A merged history has no line numbers, so `lines` holds each event's 1-based position before
     // sorting.
     const former = ordered.lines ?? Int32Array.from({ length: events }, (_, i) => i + 1);
-    const lines = former.map((position) => placeOf(logs, position - 1).line);
-    const fileOf = (index: number): string => placeOf(logs, (former[index] ?? index + 1) - 1).path;
+    const lines = former.map((position) => locateEvent(logs, position - 1).line);
+    const fileOf = (index: number): string =>
+      locateEvent(logs, (former[index] ?? index + 1) - 1).path;
     return { ...ordered, lines, ...(logs.length > 1 && { fileOf }) };
   };
 }
 
 /** Returns the file and line of the event at `position` in the concatenation of all logs. */
-function placeOf(
+function locateEvent(
   logs: readonly Log[],
   position: number,
 ): { readonly path: string; readonly line: number } {
@@ -127,7 +128,11 @@ function placeOf(
   return { path: logs.at(-1)?.input.path ?? '', line: 0 };
 }
 
-function readOne(input: HistoryInput, options: Options, more: Reading): Promise<RepeatableHistory> {
+function readLog(
+  input: HistoryInput,
+  options: Options,
+  more: HistoryReadSettings,
+): Promise<RepeatableHistory> {
   return readInput(input, { ...options, reading: { ...options.reading, ...more } });
 }
 
@@ -135,40 +140,40 @@ function readOne(input: HistoryInput, options: Options, more: Reading): Promise<
  * Reads all logs with the same shape: a write-only log alone may not reveal that values are
  * key-value pairs.
  */
-async function readAlike(
+async function readWithCommonShape(
   inputs: readonly HistoryInput[],
   options: Options,
 ): Promise<readonly Log[]> {
-  const names = namesOf(inputs.map(({ path }) => path));
+  const names = shortenPaths(inputs.map(({ path }) => path));
   const logs: Log[] = [];
   for (const [i, input] of inputs.entries()) {
-    logs.push({ input, name: names[i] ?? input.path, history: await readOne(input, options, {}) });
+    logs.push({ input, name: names[i] ?? input.path, history: await readLog(input, options, {}) });
   }
   if (!logs.some(({ history }) => history.shape?.isIndependent)) return logs;
   for (const [i, log] of logs.entries()) {
     if (log.history.shape?.isIndependent === true) continue;
-    logs[i] = { ...log, history: await readOne(log.input, options, { isIndependent: true }) };
+    logs[i] = { ...log, history: await readLog(log.input, options, { isIndependent: true }) };
   }
   return logs;
 }
 
-async function withClocks(read: readonly Log[], options: Options): Promise<readonly TimedLog[]> {
+async function alignClocks(read: readonly Log[], options: Options): Promise<readonly TimedLog[]> {
   const timed = (log: Log): TimedLog => {
     const { clock } = log.history;
-    if (clock === undefined) throw untimed(log.input.path);
+    if (clock === undefined) throw noTimestampsError(log.input.path);
     return { ...log, clock };
   };
   const logs = read.map(timed);
   for (const [i, log] of logs.entries()) {
-    const timeUnit = betterUnit(log, logs);
+    const timeUnit = correctTimeUnit(log, logs);
     if (timeUnit === undefined) continue;
     const isIndependent = log.history.shape?.isIndependent ?? false;
     logs[i] = timed({
       ...log,
-      history: await readOne(log.input, options, { timeUnit, isIndependent }),
+      history: await readLog(log.input, options, { timeUnit, isIndependent }),
     });
   }
-  if (new Set(logs.map(isNearTheFirst)).size > 1) throw incomparable(logs);
+  if (new Set(logs.map(hasRelativeClock)).size > 1) throw incomparableClocksError(logs);
   return logs;
 }
 
@@ -177,13 +182,13 @@ async function withClocks(read: readonly Log[], options: Options): Promise<reado
  * names, and may be too small without such hints. A log adopts the unit of another log if that
  * brings their time ranges closer together.
  */
-function betterUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefined {
+function correctTimeUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefined {
   const { nsPerUnit, isTold } = log.clock;
   const others = logs.filter(({ clock }) => clock.nsPerUnit > nsPerUnit);
   const [other] = others;
   if (isTold || other === undefined) return undefined;
-  const [from, to] = spanOf(other);
-  const [begin, end] = spanOf(log);
+  const [from, to] = findTimeRange(other);
+  const [begin, end] = findTimeRange(log);
   const gapIn = (factor: number): number => Math.max(0, begin * factor - to, from - end * factor);
   const factor = other.clock.nsPerUnit / nsPerUnit;
   const unit = TIME_UNITS[Math.round(Math.log10(other.clock.nsPerUnit) / 3)];
@@ -191,7 +196,7 @@ function betterUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefi
 }
 
 /** Returns the times of the log's first and last invocation, in nanoseconds on its own clock. */
-function spanOf({ clock, history }: TimedLog): readonly [number, number] {
+function findTimeRange({ clock, history }: TimedLog): readonly [number, number] {
   const { size, invokeTime } = history.columns;
   let [least, greatest] = [Infinity, -Infinity];
   for (let row = 0; row < size; row++) {
@@ -202,19 +207,19 @@ function spanOf({ clock, history }: TimedLog): readonly [number, number] {
 }
 
 /** Whether the log's clock counts from program start rather than from the Unix epoch. */
-function isNearTheFirst({ clock }: TimedLog): boolean {
+function hasRelativeClock({ clock }: TimedLog): boolean {
   return clock.zeroNs < YEAR_NS;
 }
 
 const YEAR_NS = 31_536_000_000_000_000n;
 
 /** Returns the base names of the paths if they are distinct, and otherwise the full paths. */
-function namesOf(paths: readonly string[]): readonly string[] {
+function shortenPaths(paths: readonly string[]): readonly string[] {
   const short = paths.map((path) => basename(path));
   return new Set(short).size === paths.length ? short : paths;
 }
 
-function untimed(path: string): UserError {
+function noTimestampsError(path: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E275',
@@ -224,9 +229,9 @@ function untimed(path: string): UserError {
   });
 }
 
-function incomparable(logs: readonly TimedLog[]): UserError {
-  const late = logs.find((log) => !isNearTheFirst(log));
-  const early = logs.find(isNearTheFirst);
+function incomparableClocksError(logs: readonly TimedLog[]): UserError {
+  const late = logs.find((log) => !hasRelativeClock(log));
+  const early = logs.find(hasRelativeClock);
   return new UserError({
     kind: 'usage',
     code: 'GONG-E275',

@@ -25,18 +25,18 @@ const EVENTS: readonly HistoryEvent[] = Array.from({ length: 60_000 }, (_, index
   node: 'n1',
 }));
 
-async function written(name: string, text: string): Promise<string> {
+async function writeHistoryFile(name: string, text: string): Promise<string> {
   const file = join(path, name);
   await writeFile(file, text);
   return file;
 }
 
-function large(): Promise<string> {
-  return written('large.jsonl', EVENTS.map(writeJsonlLine).join(''));
+function writeLargeHistory(): Promise<string> {
+  return writeHistoryFile('large.jsonl', EVENTS.map(writeJsonlLine).join(''));
 }
 
 test('a history of many chunks is read completely, without blocking the event loop', async () => {
-  const file = await large();
+  const file = await writeLargeHistory();
   let turns = 0;
   let isRead = false;
   const turn = (): void => {
@@ -55,13 +55,13 @@ test('a history of many chunks is read completely, without blocking the event lo
 });
 
 test('an abort signal stops reading between chunks and marks the history as incomplete', async () => {
-  const file = await large();
+  const file = await writeLargeHistory();
   const sizes: number[] = [];
   for (const chunks of [0, 1, 2]) {
-    let asked = 0;
+    let polls = 0;
     const signal = {
       get aborted() {
-        return asked++ >= chunks;
+        return polls++ >= chunks;
       },
     };
     const history = await readHistory(file, { signal: signal as AbortSignal });
@@ -76,7 +76,7 @@ test('an abort signal stops reading between chunks and marks the history as inco
 
 test('a history that ends in a torn line is read up to that line', async () => {
   const lines = EVENTS.slice(0, 3).map(writeJsonlLine);
-  const whole = await readHistory(await written('torn.jsonl', `${lines.join('')}{"ind`));
+  const whole = await readHistory(await writeHistoryFile('torn.jsonl', `${lines.join('')}{"ind`));
   expect(whole).toMatchObject({ events: 3, isTorn: true, isWhole: true });
 });
 
@@ -87,12 +87,16 @@ test('the error for an unreadable or malformed history has the file, line and re
   });
   await expect(readHistory(path)).rejects.toMatchObject({ code: 'GONG-E273' });
   text[50_000] = '{"index":50000}\n';
-  await expect(readHistory(await written('line.jsonl', text.join('')))).rejects.toMatchObject({
+  await expect(
+    readHistory(await writeHistoryFile('line.jsonl', text.join(''))),
+  ).rejects.toMatchObject({
     code: 'GONG-E102',
     message: expect.stringContaining('line.jsonl:50001: '),
   });
   text[40_000] = text[40_001] as string;
-  await expect(readHistory(await written('pair.jsonl', text.join('')))).rejects.toMatchObject({
+  await expect(
+    readHistory(await writeHistoryFile('pair.jsonl', text.join(''))),
+  ).rejects.toMatchObject({
     code: 'GONG-E103',
     message: expect.stringContaining('pair.jsonl:40001: '),
   });

@@ -15,10 +15,10 @@ import {
 } from '../../../checker/linearizability.ts';
 import { isStrict, isStrictJsonl } from '../../../checker/internal.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { HEAD_BYTES, headOf } from './byte-source.ts';
-import { clientFiles, oneClientAlone } from './find-history.ts';
+import { HEAD_BYTES, readHead } from './byte-source.ts';
+import { listEtcdClientFiles, singleClientError } from './find-history.ts';
 import type { HistoryInput } from './input.ts';
-import { openSource, unreadable, type Source } from './source.ts';
+import { openSource, toReadError, type ByteSource } from './source.ts';
 
 /** A history read from a file, stored in columns that worker threads can share. */
 export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
@@ -31,29 +31,29 @@ export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
 }
 
 /** The initial state of an object. `unknown` allows any state. */
-export type FirstState =
+export type InitialState =
   { readonly type: 'known'; readonly state: Json } | { readonly type: 'unknown' };
 
 /** The initial states of the objects in a history. */
-export interface FirstStates {
+export interface InitialStates {
   /** The state of every key not in `byKey`. By default those objects start empty. */
-  readonly all?: FirstState | undefined;
-  readonly byKey?: ReadonlyMap<string, FirstState> | undefined;
+  readonly all?: InitialState | undefined;
+  readonly byKey?: ReadonlyMap<string, InitialState> | undefined;
 }
 
-export interface Reading extends ReadOptions {
+export interface HistoryReadSettings extends ReadOptions {
   /** By default the format is detected from the start of the file. */
   readonly format?: FormatName | undefined;
   /** The initial states of the objects. They affect only checking, not the events that are read. */
-  readonly firstStates?: FirstStates | undefined;
+  readonly firstStates?: InitialStates | undefined;
   /** With `text`, numbers and booleans are compared as strings, so 7 equals "7". */
   readonly values?: 'text' | undefined;
 }
 
 export interface ReadHistoryOptions {
-  readonly reading?: Reading | undefined;
+  readonly reading?: HistoryReadSettings | undefined;
   /** If set, the bytes come from this source and the path is used only in messages. */
-  readonly source?: Source | undefined;
+  readonly source?: ByteSource | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Wraps the synchronous work after the last chunk, for example to make it interruptible. */
   readonly guard?: (<T>(work: () => T) => T) | undefined;
@@ -81,13 +81,13 @@ export async function readHistory(
   let result: ColumnResult;
   try {
     await using source = options.source ?? (await openSource(path));
-    const { reader, head } = await begin(path, source, options.reading);
+    const { reader, head } = await openReader(path, source, options.reading);
     isWhole = await readAll(path, { source, reader, head }, options);
     result = guard(() => reader.finish(isWhole));
   } catch (cause) {
-    throw unreadable(path, cause) ?? cause;
+    throw toReadError(path, cause) ?? cause;
   }
-  if (!result.ok) throw notHistory(path, result.error);
+  if (!result.ok) throw malformedHistoryError(path, result.error);
   const { torn, ...history } = result.history;
   const read = { ...history, isTorn: torn && isWhole, isWhole };
   if (options.reading?.values !== 'text') return read;
@@ -96,7 +96,7 @@ export async function readHistory(
 
 /** A history with the read options that reproduce the same operations. */
 export interface RepeatableHistory extends ReadHistory {
-  readonly reading: Reading;
+  readonly reading: HistoryReadSettings;
 }
 
 /**
@@ -109,7 +109,7 @@ export async function readInput(
   options: Omit<ReadHistoryOptions, 'source'>,
 ): Promise<RepeatableHistory> {
   const { path, head } = input;
-  const read = async (reading: Reading): Promise<RepeatableHistory> => ({
+  const read = async (reading: HistoryReadSettings): Promise<RepeatableHistory> => ({
     ...(await readHistory(path, { ...options, reading, source: await input.source() })),
     reading,
   });
@@ -117,8 +117,9 @@ export async function readInput(
   try {
     return await read(reading);
   } catch (error) {
-    if (!(error instanceof NoHistory) || error.problem === 'index-mismatch') throw error;
-    const { format, options: chosen } = resolved(path, head, reading);
+    if (!(error instanceof MalformedHistoryError) || error.problem === 'index-mismatch')
+      throw error;
+    const { format, options: chosen } = resolveReadOptions(path, head, reading);
     if (format !== 'jsonl' || reading.format !== undefined || !isStrict(chosen)) throw error;
     return read({ ...reading, nil: 'absent' }).catch((second: unknown) => {
       throw second instanceof UserError ? error : second;
@@ -127,13 +128,13 @@ export async function readInput(
 }
 
 /** Reads the first bytes of a file and opens a reader for its format. */
-async function begin(
+async function openReader(
   path: string,
-  source: Source,
-  reading: Reading = {},
+  source: ByteSource,
+  reading: HistoryReadSettings = {},
 ): Promise<{ readonly reader: ColumnReader; readonly head: Uint8Array }> {
-  const head = await headOf(source, HEAD_BYTES);
-  const { format, options } = resolved(path, textOf(head), reading);
+  const head = await readHead(source, HEAD_BYTES);
+  const { format, options } = resolveReadOptions(path, decodeHead(head), reading);
   const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
   return { reader: openColumns(format, options, { isShared: true, bytesExpected }), head };
 }
@@ -143,51 +144,62 @@ async function begin(
  *
  * @throws UserError GONG-E108 if the format is unknown
  */
-export function resolved(
+export function resolveReadOptions(
   path: string,
   head: string,
-  reading: Reading,
+  reading: HistoryReadSettings,
 ): {
   readonly format: FormatName;
   readonly options: ReadOptions;
   /** Options that apply after reading. */
-  readonly afterwards: Pick<Reading, 'firstStates' | 'values'>;
+  readonly afterwards: Pick<HistoryReadSettings, 'firstStates' | 'values'>;
 } {
-  const { format = formatOf(path, head, reading), nil, firstStates, values, ...more } = reading;
+  const {
+    format = resolveFormat(path, head, reading),
+    nil,
+    firstStates,
+    values,
+    ...more
+  } = reading;
   if (format === 'etcd') requireAllClients(path);
-  const toldByGong = toldNil(head);
-  const told = nil ?? toldByGong;
+  const declaredNil = toldNil(head);
+  const nilMeaning = nil ?? declaredNil;
   const options = {
     ...more,
-    ...(told === undefined ? {} : { nil: told }),
-    ...(toldByGong === undefined ? {} : { isAnswerApart: true }),
+    ...(nilMeaning === undefined ? {} : { nil: nilMeaning }),
+    ...(declaredNil === undefined ? {} : { isAnswerApart: true }),
   };
   const afterwards = { firstStates, values };
   if (format !== 'jsonl') return { format, options, afterwards };
   const { isIndependent, isTransactional, ...others } = options;
   const isStated = isIndependent === true || isTransactional === true;
-  const isOwn = !isStated && isStrict(others) && isStrictJsonl(head, options);
-  return { format, options: isOwn ? others : { nil: 'absent', ...options }, afterwards };
+  const isNative = !isStated && isStrict(others) && isStrictJsonl(head, options);
+  return { format, options: isNative ? others : { nil: 'absent', ...options }, afterwards };
 }
 
 /** Returns the meaning of a nil read in the file. Throws GONG-E108 if the format is unknown. */
-export function nilOf(path: string, head: string, reading: Reading): Reading['nil'] {
-  const { format, options } = resolved(path, head, reading);
+export function resolveNilMeaning(
+  path: string,
+  head: string,
+  reading: HistoryReadSettings,
+): HistoryReadSettings['nil'] {
+  const { format, options } = resolveReadOptions(path, head, reading);
   return options.nil ?? FORMATS.get(format)?.nil;
 }
 
 /** Throws GONG-E110 for one client's file of an etcd report, which cannot be checked alone. */
 function requireAllClients(path: string): void {
   const report = dirname(dirname(path));
-  if (!/client-\d+[/\\]operations\.json$/.test(path) || clientFiles(report).length < 2) return;
-  throw oneClientAlone(path, report);
+  if (!/client-\d+[/\\]operations\.json$/.test(path) || listEtcdClientFiles(report).length < 2)
+    return;
+  throw singleClientError(path, report);
 }
 
-export function textOf(head: Uint8Array): string {
+export function decodeHead(head: Uint8Array): string {
   return new TextDecoder().decode(head.subarray(0, HEAD_BYTES));
 }
 
-function formatOf(path: string, text: string, { mapping }: Reading): FormatName {
+function resolveFormat(path: string, text: string, { mapping }: HistoryReadSettings): FormatName {
   // A damaged or empty `.jsonl` file is still read as JSONL, which gives a better error.
   const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/i.test(path) ? 'jsonl' : undefined);
   // Other Porcupine-based tests use etcd's field names; a field mapping marks such a file.
@@ -214,7 +226,7 @@ function formatOf(path: string, text: string, { mapping }: Reading): FormatName 
 /** Feeds the source to the reader. Returns false if aborted before the end of the file. */
 async function readAll(
   path: string,
-  parts: { readonly source: Source; readonly reader: ColumnReader; readonly head: Uint8Array },
+  parts: { readonly source: ByteSource; readonly reader: ColumnReader; readonly head: Uint8Array },
   { signal, onRead }: ReadHistoryOptions,
 ): Promise<boolean> {
   const { source, reader } = parts;
@@ -222,7 +234,7 @@ async function readAll(
   while (chunk.length > 0) {
     if (signal?.aborted === true) return false;
     const error = reader.push(chunk);
-    if (error !== undefined) throw notHistory(path, error);
+    if (error !== undefined) throw malformedHistoryError(path, error);
     onRead?.({ position: source.position, size: source.size });
     chunk = await source.next();
   }
@@ -230,20 +242,26 @@ async function readAll(
 }
 
 /** A line is not a valid event, or an event is inconsistent with the preceding events. */
-class NoHistory extends UserError {
+class MalformedHistoryError extends UserError {
   problem: ColumnError['code'];
 }
 
-export function notHistory(path: string, error: ColumnError): UserError {
+export function malformedHistoryError(path: string, error: ColumnError): UserError {
   const column = error.column === undefined ? '' : `:${error.column}`;
   const what = `${path}:${error.line}${column}: ${error.message}`;
   if (error.code !== undefined) {
     const fix =
       'correct the history or the recorder that wrote it; for the logs of several clients, pass --merge';
-    const parts = { kind: 'usage', code: 'GONG-E103', what, why: WHY[error.code], fix } as const;
-    return Object.assign(new NoHistory(parts), { problem: error.code });
+    const parts = {
+      kind: 'usage',
+      code: 'GONG-E103',
+      what,
+      why: PAIRING_ERROR_REASONS[error.code],
+      fix,
+    } as const;
+    return Object.assign(new MalformedHistoryError(parts), { problem: error.code });
   }
-  return new NoHistory({
+  return new MalformedHistoryError({
     kind: 'usage',
     code: 'GONG-E102',
     what,
@@ -255,7 +273,7 @@ export function notHistory(path: string, error: ColumnError): UserError {
   });
 }
 
-const WHY = {
+const PAIRING_ERROR_REASONS = {
   'index-mismatch':
     'index must equal the position of the event, so lines are missing, repeated or reordered',
   'completion-without-invoke': 'a completion must follow an invocation by the same process',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { historiesAmong } from './run-names.ts';
+import { findHistoriesByName } from './run-names.ts';
 
 test('the history file of a run is found regardless of letter case', () => {
   const files = [
@@ -9,8 +9,8 @@ test('the history file of a run is found regardless of letter case', () => {
     'b/history.JSONL',
     'b/history.jsonl',
   ];
-  expect(historiesAmong(files)).toEqual({
+  expect(findHistoriesByName(files)).toEqual({
     runs: ['a/history.EDN.GZ', 'b/history.jsonl'],
-    loose: [],
+    standalone: [],
   });
 });

@@ -1,13 +1,13 @@
 /** The names of a run's history file in order of preference: Gong's, then Jepsen's. */
 const RUN_FILES = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log'];
-const PACKED = ['', '.gz', '.zst'];
+const COMPRESSION_SUFFIXES = ['', '.gz', '.zst'];
 const OPERATIONS = 'operations.json';
 /** Directories that hold partial histories: one per key in Jepsen, one per failure in Gong. */
-const PARTS = /(?:^|\/)(?:independent|failure)\//;
-const DERIVED = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
-const LOOSE = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
+const PARTIAL_HISTORY_DIRECTORIES = /(?:^|\/)(?:independent|failure)\//;
+const DERIVED_FILES = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
+const HISTORY_EXTENSIONS = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
 /** Matches the metadata files that macOS adds to archives. */
-const OF_FINDER = /(?:^|\/)(?:__MACOSX\/|\._)/;
+const MACOS_METADATA = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
 /** The histories among the files of a directory or archive, as `/`-separated paths. */
 export interface Histories {
@@ -16,12 +16,12 @@ export interface Histories {
    */
   readonly runs: readonly string[];
   /** Files outside run directories whose names suggest a history. */
-  readonly loose: readonly string[];
+  readonly standalone: readonly string[];
 }
 
 /** Selects the history file from the file names of a run directory. */
-export function historyAmong(names: readonly string[]): string | undefined {
-  return RUN_FILES.flatMap((name) => PACKED.map((ending) => name + ending))
+export function selectHistoryFile(names: readonly string[]): string | undefined {
+  return RUN_FILES.flatMap((name) => COMPRESSION_SUFFIXES.map((ending) => name + ending))
     .map((known) =>
       names.includes(known) ? known : names.find((name) => name.toLowerCase() === known),
     )
@@ -29,46 +29,50 @@ export function historyAmong(names: readonly string[]): string | undefined {
 }
 
 export function mayBeHistory(path: string): boolean {
-  return LOOSE.test(path) && !OF_FINDER.test(path);
+  return HISTORY_EXTENSIONS.test(path) && !MACOS_METADATA.test(path);
 }
 
 /** Returns the directory of the etcd robustness report that a client's file belongs to. */
-export function reportOf(path: string): string | undefined {
+export function findEtcdReportDirectory(path: string): string | undefined {
   const found = /^(?:(.*)\/)?client-\d+\/operations\.json$/.exec(path);
   return found === null ? undefined : (found[1] ?? '.');
 }
 
 /** Finds histories by file name alone. */
-export function historiesAmong(files: readonly string[]): Histories {
+export function findHistoriesByName(files: readonly string[]): Histories {
   const directories = new Map<string, string[]>();
-  for (const file of files.filter((path) => mayBeHistory(path) && !PARTS.test(path))) {
+  for (const file of files.filter(
+    (path) => mayBeHistory(path) && !PARTIAL_HISTORY_DIRECTORIES.test(path),
+  )) {
     const [directory, name] = splitPath(file);
     const names = directories.get(directory);
     if (names === undefined) directories.set(directory, [name]);
     else names.push(name);
   }
   const runs = new Set<string>();
-  const loose: string[] = [];
+  const standalone: string[] = [];
   for (const [directory, names] of directories) {
     const prefix = directory === '.' ? '' : `${directory}/`;
-    const history = historyAmong(names);
+    const history = selectHistoryFile(names);
     if (history !== undefined) runs.add(prefix + history);
-    const report = reportOf(`${prefix}${OPERATIONS}`);
+    const report = findEtcdReportDirectory(`${prefix}${OPERATIONS}`);
     if (report !== undefined) {
       if (names.includes(OPERATIONS)) runs.add(report);
       continue;
     }
-    const known = history === undefined ? [] : [...DERIVED, ...RUN_FILES];
-    loose.push(
+    const known = history === undefined ? [] : [...DERIVED_FILES, ...RUN_FILES];
+    standalone.push(
       ...names
         .filter(
           (name) =>
-            !known.some((its) => PACKED.some((ending) => name.toLowerCase() === its + ending)),
+            !known.some((its) =>
+              COMPRESSION_SUFFIXES.some((ending) => name.toLowerCase() === its + ending),
+            ),
         )
         .map((name) => prefix + name),
     );
   }
-  return { runs: [...runs], loose };
+  return { runs: [...runs], standalone };
 }
 
 /** Splits a path into its directory (`.` for the root) and file name. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { openSource, unreadable } from './source.ts';
+import { openSource, toReadError } from './source.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-source-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -32,7 +32,7 @@ test.each([
   expect((await read(Buffer.concat([part, part]))).text).toBe(TEXT + TEXT);
   if (how === 'as plain text') return;
   for (const wrong of [part.subarray(0, -9), Buffer.concat([part, Buffer.from('something')])]) {
-    const error: unknown = await read(wrong).catch((cause: unknown) => unreadable('it', cause));
+    const error: unknown = await read(wrong).catch((cause: unknown) => toReadError('it', cause));
     expect(error).toMatchObject({ code: 'GONG-E101', message: 'cannot decompress it' });
   }
 });

@@ -3,12 +3,17 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { PlainText } from '../../../checker/startup.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { headOf, openFile, streamSource, unreadable, type Source } from './byte-source.ts';
-import { archivedPath, clientFiles, findHistory, STANDARD_INPUT } from './find-history.ts';
-import { refusePacked } from './packed.ts';
+import { readHead, openFile, streamSource, toReadError, type ByteSource } from './byte-source.ts';
+import {
+  parseArchivePath,
+  listEtcdClientFiles,
+  findHistory,
+  STANDARD_INPUT,
+} from './find-history.ts';
+import { rejectUnsupportedFormat } from './compression.ts';
 
-export { clientFiles, STANDARD_INPUT, unreadable };
-export type { Source };
+export { listEtcdClientFiles, STANDARD_INPUT, toReadError };
+export type { ByteSource };
 
 /**
  * Opens the history at a path (see `findHistory`), or standard input (`-`). The source yields
@@ -17,14 +22,14 @@ export type { Source };
  * @throws a system error; UserError like `findHistory`; GONG-E271 (also from `next`) for invalid
  *   UTF-8; GONG-E274 for an unsupported compression format
  */
-export async function openSource(path: string): Promise<Source> {
-  const isArchived = (await archivedPath(path)) !== undefined;
+export async function openSource(path: string): Promise<ByteSource> {
+  const isArchived = (await parseArchivePath(path)) !== undefined;
   // A path inside an archive is already resolved.
   const name = isArchived ? path : (await findHistory(path)).path;
   const bytes = await openBytes(name);
   try {
-    const head = await headOf(bytes);
-    refusePacked(name, head, (await archivedPath(name)) !== undefined);
+    const head = await readHead(bytes);
+    rejectUnsupportedFormat(name, head, (await parseArchivePath(name)) !== undefined);
     return new TextSource(name, bytes, head);
   } catch (error) {
     await bytes[Symbol.asyncDispose]();
@@ -32,26 +37,27 @@ export async function openSource(path: string): Promise<Source> {
   }
 }
 
-async function openBytes(name: string): Promise<Source> {
+async function openBytes(name: string): Promise<ByteSource> {
   if (name === STANDARD_INPUT) return streamSource(process.stdin, undefined);
-  const ofClients = clientFiles(name);
-  if (ofClients.length > 0) return streamSource(Readable.from(inTurn(ofClients)), undefined);
-  const archived = await archivedPath(name);
+  const clientPaths = listEtcdClientFiles(name);
+  if (clientPaths.length > 0)
+    return streamSource(Readable.from(concatenateFiles(clientPaths)), undefined);
+  const archived = await parseArchivePath(name);
   if (archived === undefined) return openFile(name);
   const { readArchived } = await import('./archive.ts');
   return streamSource(Readable.from(readArchived(archived)), undefined);
 }
 
-async function* inTurn(files: readonly string[]): AsyncGenerator<Buffer, void, void> {
+async function* concatenateFiles(files: readonly string[]): AsyncGenerator<Buffer, void, void> {
   for (const file of files) yield* createReadStream(file) as AsyncIterable<Buffer>;
 }
 
 const NEWLINE = 10;
 
 /** A source that validates its text as UTF-8. */
-class TextSource implements Source {
+class TextSource implements ByteSource {
   readonly #name: string;
-  readonly #bytes: Source;
+  readonly #bytes: ByteSource;
   readonly #text = new PlainText();
   #head: Uint8Array | undefined;
   /** False for binary files, which skip validation since the format reader's error is better. */
@@ -63,7 +69,7 @@ class TextSource implements Source {
   /** The line count of standard input, which cannot be reread to locate an error. */
   #lines = 0;
 
-  constructor(name: string, bytes: Source, head: Uint8Array) {
+  constructor(name: string, bytes: ByteSource, head: Uint8Array) {
     this.#name = name;
     this.#bytes = bytes;
     this.#head = head;
@@ -99,40 +105,40 @@ class TextSource implements Source {
   /** Throws GONG-E271 if the text is not valid UTF-8. */
   async #check(text: Uint8Array): Promise<void> {
     // A character truncated by the end of the file is accepted, because the last line may be torn.
-    const begin = this.#cut.length === 0 ? 0 : firstCharacter(text);
+    const begin = this.#cut.length === 0 ? 0 : findFirstCharacter(text);
     const seam = begin === 0 ? this.#cut : Buffer.concat([this.#cut, text.subarray(0, begin)]);
     if (begin === text.length && seam.length < 4) {
       this.#cut = seam;
     } else {
-      const end = Math.max(begin, lastCharacter(text));
+      const end = Math.max(begin, findIncompleteCharacter(text));
       if (!isUtf8(seam) || !isUtf8(text.subarray(begin, end))) {
         throw await this.#notText(Buffer.concat([this.#cut, text]));
       }
       this.#cut = new Uint8Array(text.subarray(end));
     }
     this.#given += text.length;
-    if (this.#name === STANDARD_INPUT) this.#lines += linesIn(text);
+    if (this.#name === STANDARD_INPUT) this.#lines += countLines(text);
   }
 
   /** @param text - the first chunk that is not valid UTF-8 */
   async #notText(text: Buffer): Promise<UserError> {
-    const at = firstWrong(text);
+    const at = findInvalidByte(text);
     const before =
-      this.#name === STANDARD_INPUT ? this.#lines : await linesBefore(this.#name, this.#given);
-    const line = before + linesIn(text.subarray(0, at)) + 1;
+      this.#name === STANDARD_INPUT ? this.#lines : await countLinesBefore(this.#name, this.#given);
+    const line = before + countLines(text.subarray(0, at)) + 1;
     const begin = text.lastIndexOf(NEWLINE, at - 1) + 1;
     const left = at === 0 ? '' : text.toString('utf8', Math.max(begin, at - 20), at);
     const found = `0x${(text[at] ?? 0).toString(16).toUpperCase().padStart(2, '0')}`;
-    return notUtf8(`${this.#name}:${line}`, found, left);
+    return invalidUtf8Error(`${this.#name}:${line}`, found, left);
   }
 }
 
-function notUtf8(place: string, byte: string, left: string): UserError {
+function invalidUtf8Error(location: string, byte: string, left: string): UserError {
   const after = left.trim() === '' ? '' : ` after "${left.replace(/^\uFFFD+/, '').trimStart()}"`;
   return new UserError({
     kind: 'usage',
     code: 'GONG-E271',
-    what: `${place}: the byte ${byte}${after} is not valid UTF-8`,
+    what: `${location}: the byte ${byte}${after} is not valid UTF-8`,
     why: 'the file is damaged, or uses a legacy encoding that Gong cannot detect',
     fix:
       'save the file as UTF-8 ("CSV UTF-8" in a spreadsheet), or run iconv -f WINDOWS-1252 -t ' +
@@ -141,21 +147,21 @@ function notUtf8(place: string, byte: string, left: string): UserError {
 }
 
 /** Counts the lines in the first `end` bytes of a file's text. */
-async function linesBefore(name: string, end: number): Promise<number> {
+async function countLinesBefore(name: string, end: number): Promise<number> {
   await using bytes = await openBytes(name);
   const text = new PlainText();
   let lines = 0;
   for (let left = end; left > 0;) {
-    const piece = await bytes.next();
-    if (piece.length === 0) break;
-    const plain = text.push(piece);
-    lines += linesIn(plain.subarray(0, left));
+    const chunk = await bytes.next();
+    if (chunk.length === 0) break;
+    const plain = text.push(chunk);
+    lines += countLines(plain.subarray(0, left));
     left -= plain.length;
   }
   return lines;
 }
 
-function linesIn(text: Uint8Array): number {
+function countLines(text: Uint8Array): number {
   // `indexOf` of a Buffer is twice as fast as that of a Uint8Array.
   const buffer = Buffer.from(text.buffer, text.byteOffset, text.length);
   let lines = 0;
@@ -164,56 +170,56 @@ function linesIn(text: Uint8Array): number {
 }
 
 /** Returns the offset of the first complete character, skipping continuation bytes. */
-function firstCharacter(text: Uint8Array): number {
+function findFirstCharacter(text: Uint8Array): number {
   let at = 0;
-  while (at < text.length && at < 3 && isInside(text[at])) at++;
+  while (at < text.length && at < 3 && isContinuationByte(text[at])) at++;
   return at;
 }
 
 /** Returns the offset of a trailing incomplete character (RFC 3629), or else the length. */
-function lastCharacter(text: Uint8Array): number {
+function findIncompleteCharacter(text: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, text.length); back++) {
     const byte = text[text.length - back] ?? 0;
-    if (isInside(byte)) continue;
+    if (isContinuationByte(byte)) continue;
     const length = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : byte >= 0xc0 ? 2 : 1;
     return back < length ? text.length - back : text.length;
   }
   return text.length;
 }
 
-function isInside(byte: number = 0): boolean {
+function isContinuationByte(byte: number = 0): boolean {
   return byte >= 0x80 && byte < 0xc0;
 }
 
 /** Finds the first invalid UTF-8 byte by bisection. The text must contain one. */
-function firstWrong(text: Uint8Array): number {
-  const wholeBefore = (end: number): Uint8Array => {
-    const piece = text.subarray(0, end);
-    return piece.subarray(0, lastCharacter(piece));
+function findInvalidByte(text: Uint8Array): number {
+  const completeBefore = (end: number): Uint8Array => {
+    const chunk = text.subarray(0, end);
+    return chunk.subarray(0, findIncompleteCharacter(chunk));
   };
   let [right, wrong] = [0, text.length];
   while (wrong - right > 1) {
     const middle = (right + wrong) >>> 1;
-    if (isUtf8(wholeBefore(middle))) right = middle;
+    if (isUtf8(completeBefore(middle))) right = middle;
     else wrong = middle;
   }
-  return wholeBefore(right).length;
+  return completeBefore(right).length;
 }
 
 /**
  * Reads an entire small text file, such as a run's manifest. Throws like `openSource`, or
  * GONG-E101.
  */
-export async function textAt(path: string): Promise<string> {
+export async function readText(path: string): Promise<string> {
   try {
     await using source = await openSource(path);
     const decoder = new TextDecoder();
     let text = '';
-    for (let piece = await source.next(); piece.length > 0; piece = await source.next()) {
-      text += decoder.decode(piece, { stream: true });
+    for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
+      text += decoder.decode(chunk, { stream: true });
     }
     return text + decoder.decode();
   } catch (cause) {
-    throw unreadable(path, cause) ?? cause;
+    throw toReadError(path, cause) ?? cause;
   }
 }

@@ -6,7 +6,7 @@ import {
 import { UserError } from '../../lib/user-error.ts';
 import type { HistoryInput } from './input.ts';
 import type { ReadHistory, ReadHistoryOptions } from './read.ts';
-import { unreadable } from './source.ts';
+import { toReadError } from './source.ts';
 
 export interface ReadTransactions {
   readonly history: RecordedTransactions;
@@ -29,18 +29,18 @@ export async function readTransactions(
   input: HistoryInput,
   options: Options,
 ): Promise<ReadTransactions> {
-  const fast = await readPlainTransactions(input, options);
+  const fast = await readTransactionsFast(input, options);
   if (fast !== undefined) return fast;
   const { readHistory } = await import('./read.ts');
   const reading = { nil: 'absent', isTransactional: true } as const;
   const read = await readHistory(input.path, { ...options, reading, source: await input.source() });
-  const transactions = await transactionsIn(read);
-  if ('message' in transactions) throw noTransactions(input.path, transactions);
+  const transactions = await convertToTransactions(read);
+  if ('message' in transactions) throw notTransactionsError(input.path, transactions);
   return transactions;
 }
 
 /** Reads transactions with the fast reader. Returns undefined if that reader declines the file. */
-export async function readPlainTransactions(
+export async function readTransactionsFast(
   input: HistoryInput,
   { signal, onRead }: Options,
 ): Promise<ReadTransactions | undefined> {
@@ -50,20 +50,20 @@ export async function readPlainTransactions(
     await using source = await input.source();
     while (!isWhole) {
       if (signal?.aborted === true) break;
-      const piece = await source.next();
-      isWhole = piece.length === 0;
-      if (!reader.push(piece)) return undefined;
+      const chunk = await source.next();
+      isWhole = chunk.length === 0;
+      if (!reader.push(chunk)) return undefined;
       onRead?.({ position: source.position, size: source.size });
     }
   } catch (cause) {
-    throw unreadable(input.path, cause) ?? cause;
+    throw toReadError(input.path, cause) ?? cause;
   }
   const history = isWhole ? reader.finish() : reader.prefix();
   return history && { history, isTorn: false, isWhole, remarks: [] };
 }
 
 /** Converts the operations that the general reader returned to transactions. */
-export async function transactionsIn(
+export async function convertToTransactions(
   read: ReadHistory,
   guard: ReadHistoryOptions['guard'] = (work) => work(),
 ): Promise<ReadTransactions | (TransactionError & { readonly hasLists: boolean })> {
@@ -73,7 +73,7 @@ export async function transactionsIn(
   return 'message' in history ? history : { history, isTorn, isWhole, remarks };
 }
 
-export function noTransactions(
+export function notTransactionsError(
   path: string,
   { line, message, file = path }: TransactionError,
 ): UserError {

@@ -4,10 +4,10 @@ import type {
   QueueElements,
   SetElements,
 } from '../../../checker/index.ts';
-import type { ReadHistoryOptions, Reading } from '../histories/read.ts';
+import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
 import type { Interpretation, IsolationInterpretation } from '../../results/interpretation.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { Exhaustion, Limits } from './allowance.ts';
+import type { StopReason, Limits } from './analysis-budget.ts';
 import type { JudgeProgress } from './decide-all.ts';
 import type { RunFacts } from './interpretation.ts';
 
@@ -25,7 +25,7 @@ export interface HistoryRequest extends Limits {
   readonly isolation?: string | undefined;
   /** Set if the history belongs to a Gong run. `model` overrides the run's model. */
   readonly run?: RunFacts | undefined;
-  readonly reading?: Reading | undefined;
+  readonly reading?: HistoryReadSettings | undefined;
   readonly onRead?: ReadHistoryOptions['onRead'];
 }
 
@@ -46,26 +46,26 @@ export interface AnalysisRequest extends HistoryRequest {
 
 export type Analysis = ModelAnalysis | IsolationAnalysis;
 
-interface Noted {
+interface AnalysisBase {
   /** Notes on how the files were read, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
   /** Set if reading stopped before the end of the files. The verdict is then unknown. */
-  readonly stopped?: Exhaustion;
+  readonly stopped?: StopReason;
 }
 
 /** An analysis in the format of `verdict.json`: a model's verdict, or that of a transaction run. */
-export interface ModelAnalysis extends Noted {
+export interface ModelAnalysis extends AnalysisBase {
   readonly type: 'model';
   /** Absent if reading stopped before the history could be interpreted. */
   readonly interpretation?: Interpretation;
   readonly verdict: JudgeVerdict;
   /** The read options that reproduce the same operations. */
-  readonly reading?: Reading | undefined;
+  readonly reading?: HistoryReadSettings | undefined;
   /** For queues and sets, the accounting of which elements were delivered or lost. */
   readonly elements?: QueueElements | SetElements | undefined;
 }
 
-export interface IsolationAnalysis extends Noted {
+export interface IsolationAnalysis extends AnalysisBase {
   readonly type: 'isolation';
   readonly interpretation?: IsolationInterpretation;
   readonly result: IsolationResult;

@@ -1,9 +1,9 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { Allowance } from './allowance.ts';
+import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
 import type { ModelledHistory } from './choose-model.ts';
-import { interruptible } from './interruptible.ts';
+import { runInterruptibly } from './interruptible.ts';
 import { judgeModelled } from './judge.ts';
 import type { LoadedOperations } from './load-operations.ts';
 
@@ -14,12 +14,12 @@ import type { LoadedOperations } from './load-operations.ts';
 export async function analyzeOperations(
   loaded: LoadedOperations,
   request: AnalysisRequest,
-  allowance: Allowance,
+  allowance: AnalysisBudget,
 ): Promise<ModelAnalysis> {
   const { interpretation, reading } = loaded;
   const { engine, isVerified, explainNs, onProgress, clockErrorNs = 0 } = request;
   const { memoryBytesMax, signal, now, readNs } = allowance;
-  const guard = <T>(work: () => T): T => interruptible(work, allowance);
+  const guard = <T>(work: () => T): T => runInterruptibly(work, allowance);
   const judge = async (modelled: ModelledHistory, isHinting: boolean): Promise<ModelAnalysis> => {
     const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
     const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
@@ -29,17 +29,21 @@ export async function analyzeOperations(
   // Hints about the model or initial state are useless for a Gong run, where both are known.
   const exact = await judge(loaded.modelled, request.run === undefined);
   if (clockErrorNs === 0 || exact.verdict.valid !== false) return exact;
-  const apart = await judge(loaded.withSlack(clockErrorNs), false);
-  if (apart.verdict.valid !== true) return apart;
-  const remark =
+  const withClockError = await judge(loaded.withSlack(clockErrorNs), false);
+  if (withClockError.verdict.valid !== true) return withClockError;
+  const note =
     'with synchronized clocks the history would not be linearizable: ' +
     `${exact.verdict.failures[0]?.sentence}; a clock error of ${formatDuration(clockErrorNs)} ` +
     'explains this';
-  return { ...exact, verdict: undecided(exact.verdict), remarks: [...apart.remarks, remark] };
+  return {
+    ...exact,
+    verdict: markUnknownDueToClocks(exact.verdict),
+    remarks: [...withClockError.remarks, note],
+  };
 }
 
 /** Marks the invalid keys as unknown, because clock error could explain their violations. */
-function undecided(verdict: JudgeVerdict): JudgeVerdict {
+function markUnknownDueToClocks(verdict: JudgeVerdict): JudgeVerdict {
   const { keys, failures, unknown } = verdict;
   return {
     ...verdict,

@@ -3,12 +3,12 @@
 import { isModulePath } from '../../lib/module-path.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { Interpretation } from '../../results/interpretation.ts';
-import { Allowance, ReadingStopped } from './allowance.ts';
+import { AnalysisBudget, ReadingStopped } from './analysis-budget.ts';
 import type { Analysis, AnalysisRequest, HistoryRequest } from './analysis.ts';
-import { type Choice, choiceOf, interpretRun } from './interpretation.ts';
+import { type CheckSelection, parseCheckSelection, interpretRun } from './interpretation.ts';
 import type { LoadedOperations, LoadRequest } from './load-operations.ts';
 import { loadHistory } from './load.ts';
-import { Logs } from './logs.ts';
+import { HistoryFiles } from './history-files.ts';
 
 /**
  * Reads a history, chooses a model or isolation level from the flags and the history's shape, and
@@ -17,14 +17,14 @@ import { Logs } from './logs.ts';
  * @throws UserError (`usage`) if the files are not a history or the flags do not apply to it
  */
 export async function analyze(request: AnalysisRequest): Promise<Analysis> {
-  const { choice, known } = planOf(request);
+  const { choice, known } = planAnalysis(request);
   if (known?.type === 'isolation') {
     const { analyzeRun } = await import('./isolation/analyze-run.ts');
     return analyzeRun(known, request);
   }
   if (choice.model !== undefined && isModulePath(choice.model)) {
-    const { judgeByOwnModel } = await import('./own-judge.ts');
-    return judgeByOwnModel(choice.model, request);
+    const { judgeWithCustomModel } = await import('./custom-model-judge.ts');
+    return judgeWithCustomModel(choice.model, request);
   }
   return analyzeAs(choice, request);
 }
@@ -34,13 +34,13 @@ export async function analyzeAs(
   choice: LoadRequest['choice'],
   request: AnalysisRequest,
 ): Promise<Analysis> {
-  const allowance = new Allowance(request);
+  const allowance = new AnalysisBudget(request);
   const { paths, clockErrorNs } = request;
-  await using logs = new Logs(request, allowance);
+  await using logs = new HistoryFiles(request, allowance);
   try {
     // An idle pipe yields no chunk, so the reader alone would never notice the signal.
     const loaded = await unlessAborted(
-      loadHistory(logs, loadRequestOf(request, choice)),
+      loadHistory(logs, makeLoadRequest(request, choice)),
       request.signal,
     );
     if (loaded === undefined) throw new ReadingStopped('interrupted');
@@ -55,12 +55,12 @@ export async function analyzeAs(
           ).analyzeTransactions(loaded, request, allowance);
     if (paths.length === 1 || clockErrorNs !== undefined) return analysis;
     if (loaded.type === 'transactions' && !loaded.interpretation.hasRealTime) return analysis;
-    return { ...analysis, remarks: [...analysis.remarks, CLOCKS_AGREE] };
+    return { ...analysis, remarks: [...analysis.remarks, SYNCHRONIZED_CLOCKS_NOTE] };
   } catch (error) {
     if (!(error instanceof ReadingStopped)) throw error;
     allowance.endReading();
-    const { unread } = await import('./unread.ts');
-    return unread(choice, error.reason, allowance.readNs);
+    const { makeUnreadAnalysis } = await import('./unread.ts');
+    return makeUnreadAnalysis(choice, error.reason, allowance.readNs);
   }
 }
 
@@ -71,32 +71,32 @@ export async function analyzeAs(
  * @throws UserError like `analyze`; ReadingStopped
  */
 export async function loadOperations(request: HistoryRequest): Promise<LoadedOperations | string> {
-  const { choice, known } = planOf(request);
+  const { choice, known } = planAnalysis(request);
   if (known?.type === 'isolation') return request.run?.model ?? 'transactions';
   if (choice.model !== undefined && isModulePath(choice.model)) return choice.model;
-  await using logs = new Logs(request, new Allowance(request));
-  const loaded = await loadHistory(logs, loadRequestOf(request, choice));
+  await using logs = new HistoryFiles(request, new AnalysisBudget(request));
+  const loaded = await loadHistory(logs, makeLoadRequest(request, choice));
   return loaded.type === 'operations' ? loaded : 'transactions';
 }
 
-const CLOCKS_AGREE =
+const SYNCHRONIZED_CLOCKS_NOTE =
   'the clocks of all logs are assumed to be synchronized; to allow for clock skew, pass --clock-error 5ms';
 
 /**
  * Chooses the user's model over the run's. `known` is set if the run determines the interpretation.
  */
-function planOf(request: HistoryRequest): {
-  readonly choice: Choice;
+function planAnalysis(request: HistoryRequest): {
+  readonly choice: CheckSelection;
   readonly known?: Interpretation;
 } {
-  const choice = choiceOf(request);
+  const choice = parseCheckSelection(request);
   if (request.run === undefined || choice.model !== undefined) return { choice };
   const known = interpretRun(request.run, choice);
   return { choice: known.type === 'isolation' ? choice : { model: known.model }, known };
 }
 
-function loadRequestOf(request: AnalysisRequest, choice: LoadRequest['choice']): LoadRequest {
+function makeLoadRequest(request: AnalysisRequest, choice: LoadRequest['choice']): LoadRequest {
   const { name, reading = {}, engine, run } = request;
-  const isOfRun = run !== undefined && choiceOf(request).model === undefined;
-  return { name, reading, engine, choice, isOfRun };
+  const isFromRun = run !== undefined && parseCheckSelection(request).model === undefined;
+  return { name, reading, engine, choice, isFromRun };
 }

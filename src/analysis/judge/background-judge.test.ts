@@ -16,7 +16,7 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { BackgroundJudge, type BackgroundJudgeOptions } from './background-judge.ts';
 import { judgeFile } from './judge.ts';
-import { untimed } from './testing/untimed.ts';
+import { stripDurations } from './testing/untimed.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-background-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -34,9 +34,9 @@ const STALE = lines({ ...OPTIONS, plant: { kind: 'stale-read', at: 0.3 } });
  * A history whose last read wrongly returns a frequently written value, so only a full search finds
  * it.
  */
-const WRONG = wrongAtLast({ ...OPTIONS, keys: 1, operations: 6_000, values: 30 });
+const WRONG = corruptLastRead({ ...OPTIONS, keys: 1, operations: 6_000, values: 30 });
 
-function wrongAtLast(options: GenerateOptions): readonly string[] {
+function corruptLastRead(options: GenerateOptions): readonly string[] {
   const events = generateHistory(options);
   const last = events.findLastIndex(({ type, f }) => type === 'ok' && f === 'read');
   const value = (Number(events[last]?.value) + 15) % 30;
@@ -48,7 +48,7 @@ function lines(options: GenerateOptions): readonly string[] {
 }
 
 let files = 0;
-function scene(change: Partial<BackgroundJudgeOptions> = {}) {
+function setUpJudge(change: Partial<BackgroundJudgeOptions> = {}) {
   const path = join(directory, `${files++}.jsonl`);
   const notes: string[] = [];
   const judge = new BackgroundJudge({
@@ -65,7 +65,7 @@ async function until(holds: () => boolean): Promise<void> {
 }
 
 test('the background judge checks finished keys while the file grows and agrees with judgeFile', async () => {
-  const { path, notes, judge } = scene();
+  const { path, notes, judge } = setUpJudge();
   await using _judge = judge;
   const half = VALID.length / 2;
   // The judge may start before the file exists.
@@ -77,12 +77,12 @@ test('the background judge checks finished keys while the file grows and agrees 
   expect(judge.counts).toMatchObject({ lines: VALID.length, keysOpen: 5, keysInvalid: 0 });
   const verdict = await judge.verdict();
   const { verdict: whole } = await judgeFile(path, { model: OPTIONS.model });
-  expect(untimed(verdict)).toEqual(untimed(whole));
+  expect(stripDurations(verdict)).toEqual(stripDurations(whole));
   expect([verdict.valid, notes]).toEqual([true, []]);
 });
 
 test('with isWatching, the background judge finds a violation on an unfinished key', async () => {
-  const { path, judge } = scene({ isWatching: true });
+  const { path, judge } = setUpJudge({ isWatching: true });
   await using _judge = judge;
   writeFileSync(path, STALE.join(''));
   await until(() => judge.violated.aborted);
@@ -97,7 +97,7 @@ test('with isWatching, the background judge finds a violation on an unfinished k
 });
 
 test('without isWatching, the background judge reports no violation before its verdict', async () => {
-  const { path, judge } = scene();
+  const { path, judge } = setUpJudge();
   await using _judge = judge;
   writeFileSync(path, STALE.join(''));
   expect(await judge.verdict()).toMatchObject({ valid: false });
@@ -105,7 +105,7 @@ test('without isWatching, the background judge reports no violation before its v
 });
 
 test('an interrupted background judge reports unchecked keys as unknown', async () => {
-  const { path, judge } = scene();
+  const { path, judge } = setUpJudge();
   await using _judge = judge;
   writeFileSync(path, VALID.join(''));
   const verdict = await judge.verdict({ signal: AbortSignal.abort() });
@@ -116,7 +116,7 @@ test('an interrupted background judge reports unchecked keys as unknown', async 
 test.runIf(process.platform === 'linux')(
   'the background judge runs at a lower priority than the clients',
   async () => {
-    await using _judge = scene().judge;
+    await using _judge = setUpJudge().judge;
     // In /proc/PID/stat, the nice value is the 17th field after the name in parentheses.
     const nice = (thread: string): number => {
       try {
@@ -140,7 +140,7 @@ describe('failures of the background thread', () => {
     ['a full heap', new URL('./testdata/hungry-worker.ts', import.meta.url), 'memory limit'],
     ['a missing program', new URL('file:///nowhere/worker.ts'), 'nowhere'],
   ])('the history is still checked after the thread fails with %s', async (_, program, why) => {
-    const { path, judge, notes } = scene({ program, heapMebibytesMax: 32 });
+    const { path, judge, notes } = setUpJudge({ program, heapMebibytesMax: 32 });
     await using _judge = judge;
     writeFileSync(path, STALE.join(''));
     expect(await judge.verdict()).toMatchObject({ valid: false, keys: { invalid: 1 } });
@@ -149,7 +149,7 @@ describe('failures of the background thread', () => {
 
   test('the verdict is unknown if the thread fails and the check is interrupted before reading', async () => {
     const program = new URL('./testdata/failing-worker.ts', import.meta.url);
-    const { path, judge } = scene({ program });
+    const { path, judge } = setUpJudge({ program });
     await using _judge = judge;
     writeFileSync(path, VALID.join(''));
     expect((await judge.verdict({ signal: AbortSignal.abort() })).valid).toBe('unknown');
@@ -159,7 +159,7 @@ describe('failures of the background thread', () => {
     'a stuck thread does not prevent a verdict (interrupted: %s)',
     async (isInterrupted) => {
       const program = new URL('./testdata/stuck-worker.ts', import.meta.url);
-      const { path, judge, notes } = scene({ program, patienceNs: SECOND / 20 });
+      const { path, judge, notes } = setUpJudge({ program, patienceNs: SECOND / 20 });
       await using _judge = judge;
       writeFileSync(path, STALE.join(''));
       const interruption = new AbortController();
@@ -172,7 +172,7 @@ describe('failures of the background thread', () => {
   );
 
   test('a malformed history that fails the thread is rejected with GONG-E103', async () => {
-    const { path, judge, notes } = scene();
+    const { path, judge, notes } = setUpJudge();
     await using _judge = judge;
     writeFileSync(path, VALID.toSpliced(5, 1).join(''));
     await expect(judge.verdict()).rejects.toMatchObject({ code: 'GONG-E103' });
@@ -183,8 +183,8 @@ describe('failures of the background thread', () => {
     'a violation that the thread reported before it failed (watching: %s)',
     (isWatching) => {
       const program = new URL('./testdata/forgetful-worker.ts', import.meta.url);
-      async function told() {
-        const { path, judge } = scene({ program, isWatching });
+      async function startAfterViolation() {
+        const { path, judge } = setUpJudge({ program, isWatching });
         writeFileSync(path, WRONG.join(''));
         judge.keyFinished('k0', WRONG.length);
         if (isWatching) await until(() => judge.violated.aborted);
@@ -192,7 +192,7 @@ describe('failures of the background thread', () => {
       }
 
       test('the violation counts even if the budget is too small to find it again', async () => {
-        await using judge = await told();
+        await using judge = await startAfterViolation();
         const verdict = await judge.verdict({ budgetNs: 0, memoryBytesMax: 0 });
         expect(verdict).toMatchObject({
           valid: false,
@@ -203,13 +203,13 @@ describe('failures of the background thread', () => {
       });
 
       test('the violation counts even if the check is interrupted before the file is read', async () => {
-        await using judge = await told();
+        await using judge = await startAfterViolation();
         const verdict = await judge.verdict({ signal: AbortSignal.abort() });
         expect(verdict).toMatchObject({ valid: false, keys: { total: 1, invalid: 1 } });
       });
 
       test('the violation is counted once when the complete file is rechecked', async () => {
-        await using judge = await told();
+        await using judge = await startAfterViolation();
         const verdict = await judge.verdict();
         expect(verdict).toMatchObject({ valid: false, keys: { total: 1, invalid: 1 } });
       });

@@ -1,10 +1,10 @@
 import { assertNever } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX } from './allowance.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX } from './analysis-budget.ts';
 import { judgeFile } from './judge.ts';
 import type { LiveCounts, Violation } from './live-judge.ts';
 import type { LiveThread } from './live-messages.ts';
-import { withSeen } from './seen-violation.ts';
+import { addLiveViolation } from './live-violation.ts';
 import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
 import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
 
@@ -12,7 +12,7 @@ const PROGRAM = new URL('./live-worker.ts', import.meta.url);
 /** The thread's heap limit. The thread holds at most a few hundred thousand operations. */
 const HEAP_MEBIBYTES_MAX = 512;
 /** The thread is considered stuck after being silent for its budget plus this grace period. */
-const PATIENCE_NS = 60 * SECOND;
+const STUCK_GRACE_NS = 60 * SECOND;
 
 export interface BackgroundJudgeOptions {
   /** The path of the run's `history.jsonl`, which may not exist yet. */
@@ -58,7 +58,7 @@ export class BackgroundJudge implements AsyncDisposable {
   #failure: ReportedFailure | undefined;
   #counts: LiveCounts = { lines: 0, timeNs: 0, keysDecided: 0, keysInvalid: 0, keysOpen: 0 };
   /** How long the thread may be silent. There is no limit before `verdict` is called. */
-  #patienceNs = Infinity;
+  #silenceNsMax = Infinity;
 
   constructor(options: BackgroundJudgeOptions) {
     this.#options = options;
@@ -68,7 +68,7 @@ export class BackgroundJudge implements AsyncDisposable {
       name: 'judge',
       heapMebibytesMax,
       data: { path, model, isWatching },
-      onProgress: (progress) => this.#take(progress),
+      onProgress: (progress) => this.#handleProgress(progress),
     });
     this.#judged = this.#judge();
   }
@@ -99,12 +99,12 @@ export class BackgroundJudge implements AsyncDisposable {
    */
   async verdict(options: VerdictOptions = {}): Promise<JudgeVerdict> {
     const { budgetNs = BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX, signal } = options;
-    const { patienceNs = PATIENCE_NS } = this.#options;
+    const { patienceNs = STUCK_GRACE_NS } = this.#options;
     const interrupt = (): void => {
       this.#thread.notify({ type: 'interrupt' });
-      this.#expectWord(patienceNs);
+      this.#setSilenceTimeout(patienceNs);
     };
-    this.#expectWord(budgetNs + patienceNs);
+    this.#setSilenceTimeout(budgetNs + patienceNs);
     if (signal?.aborted === true) interrupt();
     signal?.addEventListener('abort', interrupt);
     this.#thread.notify({ type: 'end', budgetNs, memoryBytesMax });
@@ -113,7 +113,7 @@ export class BackgroundJudge implements AsyncDisposable {
       const live = await this.#judged;
       const verdict =
         live ?? (await judgeFile(path, { ...options, model, isHinting: false })).verdict;
-      return this.#failure === undefined ? verdict : withSeen(verdict, this.#failure);
+      return this.#failure === undefined ? verdict : addLiveViolation(verdict, this.#failure);
     } finally {
       signal?.removeEventListener('abort', interrupt);
     }
@@ -127,7 +127,7 @@ export class BackgroundJudge implements AsyncDisposable {
     // Stop the thread after its response to free its memory.
     await using thread = this.#thread;
     try {
-      return await thread.ask();
+      return await thread.request();
     } catch (error) {
       if (error instanceof ThreadLostError && error.reason === 'disposed') return undefined;
       const { message, stack } = error instanceof Error ? error : new Error(String(error));
@@ -141,13 +141,13 @@ export class BackgroundJudge implements AsyncDisposable {
   }
 
   /** Stops the thread if it is silent for longer than `patienceNs`. */
-  #expectWord(patienceNs: number): void {
-    this.#patienceNs = patienceNs;
-    this.#thread.expectAnswer(patienceNs);
+  #setSilenceTimeout(patienceNs: number): void {
+    this.#silenceNsMax = patienceNs;
+    this.#thread.setResponseTimeout(patienceNs);
   }
 
-  #take(progress: LiveThread['progress']): void {
-    this.#thread.expectAnswer(this.#patienceNs);
+  #handleProgress(progress: LiveThread['progress']): void {
+    this.#thread.setResponseTimeout(this.#silenceNsMax);
     switch (progress.type) {
       case 'counts':
         this.#counts = progress.counts;

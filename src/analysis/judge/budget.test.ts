@@ -10,13 +10,13 @@ import {
   type Model,
   type Operation,
 } from '../../../checker/index.ts';
-import { finish } from '../../../checker/engines/run.ts';
+import { runToCompletion } from '../../../checker/engines/run.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { decideAll } from './decide-all.ts';
-import { partsOf } from './part.ts';
+import { partitionByKey } from './key-partition.ts';
 import { prove } from './prove.ts';
-import { Tally } from './tally.ts';
+import { VerdictBuilder } from './verdict-builder.ts';
 
 /** More elements than a function call accepts as spread arguments. */
 const MANY = 150_000;
@@ -55,7 +55,7 @@ function operationsOf(calls: readonly Call[], isConcurrent = false): readonly Op
 }
 
 /** Wraps a model with a clock that advances by 1 ms per model step. */
-function clocked(model: Model): { readonly model: Model; readonly now: () => number } {
+function withStepClock(model: Model): { readonly model: Model; readonly now: () => number } {
   let steps = 0;
   const step: Model['step'] = (state, operation) => {
     steps++;
@@ -66,17 +66,19 @@ function clocked(model: Model): { readonly model: Model; readonly now: () => num
 
 test('the search checks its deadline often when thousands of operations are pending', () => {
   const calls = times(5_000, (i) => (i % 2 === 0 ? ['add', i + 1, i + 1] : ['read', null, -i]));
-  const { model, now } = clocked(modelNamed('counter'));
+  const { model, now } = withStepClock(modelNamed('counter'));
   const table = Table.of(operationsOf(calls, true));
-  const { verdict } = finish(prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}));
+  const { verdict } = runToCompletion(
+    prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}),
+  );
   expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
   expect(now() / MILLISECOND).toBeLessThan(1_000_000);
 });
 
 test('a witness whose replay exceeds the budget leaves the key unknown', () => {
-  const { model, now } = clocked(modelNamed('register'));
+  const { model, now } = withStepClock(modelNamed('register'));
   const table = Table.of(operationsOf(times(5_000, (i) => ['write', i, i])));
-  const proved = finish(prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}));
+  const proved = runToCompletion(prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}));
   expect(proved).toMatchObject({
     isVerified: false,
     verdict: { valid: 'unknown', reason: 'time' },
@@ -86,10 +88,10 @@ test('a witness whose replay exceeds the budget leaves the key unknown', () => {
 
 test('keys not checked before the deadline are unknown, even small ones', async () => {
   const writes = operationsOf(times(2_000, (i) => ['write', i, i]));
-  const parts = partsOf(
+  const parts = partitionByKey(
     groupByKey(columnsOf(writes.map((one) => ({ ...one, key: `k${one.id}` })))),
   );
-  const { model, now } = clocked(modelNamed('register'));
+  const { model, now } = withStepClock(modelNamed('register'));
   const proved = await decideAll(parts, model, { ...UNLIMITED, now, deadlineNs: GRACE_NS });
   const valid = proved.filter(({ verdict }) => verdict.valid === true);
   expect(valid).toHaveLength((2 * GRACE_NS) / MILLISECOND);
@@ -105,9 +107,9 @@ test('only the stale reads listed in the verdict are formatted', () => {
   const register = modelNamed('register');
   let described = 0;
   const describe: Model['describe'] = (operation) => `${++described} ${operation.f}`;
-  const tally = new Tally({ ...register, describe });
-  const part = defined(partsOf(groupByKey(columnsOf(operationsOf(calls))))[0], 'a key');
-  tally.add(finish(prove(part.table(), register, UNLIMITED, {})), part, []);
+  const tally = new VerdictBuilder({ ...register, describe });
+  const part = defined(partitionByKey(groupByKey(columnsOf(operationsOf(calls))))[0], 'a key');
+  tally.add(runToCompletion(prove(part.table(), register, UNLIMITED, {})), part, []);
   const counts = { operations: 0, completed: 0, failed: 0, torn: false, isWhole: true };
   expect(tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []).stale.total).toBe(5_000);
   expect(described).toBeLessThan(100);

@@ -1,13 +1,13 @@
 import type { Json } from '../../../checker/index.ts';
-import type { FirstState, FirstStates } from '../histories/read.ts';
+import type { InitialState, InitialStates } from '../histories/read.ts';
 
 /** The initial states of the keys that transactions access (cells). */
 export class CellStates {
-  readonly #byKey: ReadonlyMap<string, FirstState>;
+  readonly #byKey: ReadonlyMap<string, InitialState>;
   /** The names in `byKey` that matched a cell. */
   readonly used: Set<string> = new Set();
 
-  constructor({ byKey = new Map() }: FirstStates) {
+  constructor({ byKey = new Map() }: InitialStates) {
     this.#byKey = byKey;
   }
 
@@ -17,7 +17,7 @@ export class CellStates {
    * @param all - the database's state: one value for all cells, an object with a value per cell or,
    *   for registers, a list of `[cell, value]` pairs
    */
-  of(cell: Json, all: FirstState | undefined, isList = false): FirstState | undefined {
+  of(cell: Json, all: InitialState | undefined, isList = false): InitialState | undefined {
     const names = namesOf(cell);
     const name = names.find((its) => this.#byKey.has(its));
     if (name !== undefined) this.used.add(name);
@@ -35,15 +35,15 @@ function namesOf(cell: Json): readonly string[] {
   return typeof cell === 'string' ? [JSON.stringify(cell), cell] : [JSON.stringify(cell)];
 }
 
-const known = new WeakMap<object, ReadonlyMap<string, Json> | undefined>();
+const entriesCache = new WeakMap<object, ReadonlyMap<string, Json> | undefined>();
 
 /** Returns the state per cell, or undefined if the state is a single value for all cells. */
 function entriesOf(state: Json, isList: boolean): ReadonlyMap<string, Json> | undefined {
   if (state === null || typeof state !== 'object') return undefined;
   if (isList && Array.isArray(state)) return undefined;
-  if (!known.has(state))
-    known.set(state, Array.isArray(state) ? pairsOf(state) : new Map(Object.entries(state)));
-  return known.get(state);
+  if (!entriesCache.has(state))
+    entriesCache.set(state, Array.isArray(state) ? pairsOf(state) : new Map(Object.entries(state)));
+  return entriesCache.get(state);
 }
 
 function pairsOf(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
@@ -53,19 +53,19 @@ function pairsOf(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
 }
 
 /** Returns a note on keys in `--initial KEY=VALUE` that do not occur in the history. */
-export function remarksOnUnusedKeys(
-  { byKey }: FirstStates,
+export function noteUnusedKeys(
+  { byKey }: InitialStates,
   used: ReadonlySet<string | undefined>,
 ): readonly string[] {
   const missing = [...(byKey?.keys() ?? [])].filter((key) => !used.has(key));
   return missing.length === 0
     ? []
-    : [`--initial names keys that do not occur in the history: ${listed(missing)}`];
+    : [`--initial names keys that do not occur in the history: ${formatKeys(missing)}`];
 }
 
 /** The maximum number of keys listed in a note. */
 const KEYS_MAX = 5;
 
-export function listed(keys: readonly string[]): string {
+export function formatKeys(keys: readonly string[]): string {
   return `${keys.slice(0, KEYS_MAX).join(', ')}${keys.length > KEYS_MAX ? ', …' : ''}`;
 }

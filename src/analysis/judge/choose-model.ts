@@ -9,13 +9,13 @@ import {
   type Operation,
 } from '../../../checker/linearizability.ts';
 import { strictMultiRegister, withProcessPerSession } from '../../../checker/internal.ts';
-import { levelCalled, plainName } from '../../../checker/startup.ts';
-import type { FirstStates, ReadHistory } from '../histories/read.ts';
+import { parseLevel, normalizeName } from '../../../checker/startup.ts';
+import type { InitialStates, ReadHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { canBegin } from './beginnings.ts';
-import { withDrainsApart } from './drains.ts';
-import { ownLine, type LineOf } from './verdict.ts';
+import { acceptsInitialStates } from './initial-states.ts';
+import { expandDrains } from './drains.ts';
+import { oneEventPerLine, type LineMapper } from './verdict.ts';
 
 /** A history with the model that checks it. All operations are well formed for that model. */
 export interface ModelledHistory {
@@ -32,7 +32,7 @@ export interface ModelledHistory {
 export interface ModelChoice {
   /** By default the model is inferred from the history's functions and values. */
   readonly model?: Model | undefined;
-  readonly firstStates?: FirstStates | undefined;
+  readonly firstStates?: InitialStates | undefined;
   /** True if the history shows that an absent register reads as nil, so that 0 is an ordinary value. */
   readonly isZeroValue?: boolean;
 }
@@ -42,15 +42,15 @@ export interface ModelChoice {
  *
  * @throws UserError GONG-E104 (malformed operation), GONG-E106 (no model) or GONG-E109 (model bug)
  */
-export function withModel(
+export function bindModel(
   name: string,
   recorded: ReadHistory,
   choice: ModelChoice,
 ): ModelledHistory {
-  const drained = withDrainsApart(recorded, choice.model);
+  const drained = expandDrains(recorded, choice.model);
   if (drained?.type === 'malformed') {
-    const where = placeOf(name, recorded, drained.position);
-    throw malformedOperation(where, drained.message, 'queue');
+    const where = formatLocation(name, recorded, drained.position);
+    throw malformedOperationError(where, drained.message, 'queue');
   }
   const read = drained?.history ?? recorded;
   const isGuessed = choice.model === undefined;
@@ -64,17 +64,17 @@ export function withModel(
     remarks.push(
       'a queue history with drains is checked without ordering; to check FIFO order, pass --model queue',
     );
-  } else if (model.name === 'queue' && drained !== undefined && drained.crowded > 0) {
+  } else if (model.name === 'queue' && drained !== undefined && drained.overlappedDrains > 0) {
     remarks.push(
-      `drains that overlap other operations (${drained.crowded}) are not checked for the ` +
+      `drains that overlap other operations (${drained.overlappedDrains}) are not checked for the ` +
         'order of their elements',
     );
   }
-  const columns = withFaults(name, read, model, () => {
+  const columns = catchModelFaults(name, read, model, () => {
     const malformed = findMalformed(read.columns, model);
     if (malformed !== undefined) {
-      throw malformedOperation(
-        placeOf(name, read, malformed.line - 1),
+      throw malformedOperationError(
+        formatLocation(name, read, malformed.line - 1),
         malformed.message,
         model.name,
       );
@@ -87,11 +87,11 @@ export function withModel(
   return { name, history, model, isGuessed, ...(drained && { recorded }) };
 }
 
-function withFaults<T>(name: string, history: ReadHistory, model: Model, work: () => T): T {
+function catchModelFaults<T>(name: string, history: ReadHistory, model: Model, work: () => T): T {
   try {
     return work();
   } catch (cause) {
-    throw blamed(cause, { name, history, model });
+    throw wrapModelFault(cause, { name, history, model });
   }
 }
 
@@ -99,24 +99,25 @@ function withFaults<T>(name: string, history: ReadHistory, model: Model, work: (
  * Converts a custom model's failure into an error that names the operation. Returns other errors as
  * is.
  */
-export function blamed(
+export function wrapModelFault(
   cause: unknown,
   { name, history, model }: Pick<ModelledHistory, 'name' | 'history' | 'model'>,
 ): unknown {
   if (!(cause instanceof ModelFault)) return cause;
-  const where = cause.operation === undefined ? name : placeOf(name, history, cause.operation);
-  return modelFault({ where, model: model.name, why: cause.message, cause });
+  const where =
+    cause.operation === undefined ? name : formatLocation(name, history, cause.operation);
+  return modelFaultError({ where, model: model.name, why: cause.message, cause });
 }
 
-export function lineOf({ lines }: ReadHistory): LineOf {
-  return lines === undefined ? ownLine : (index) => lines[index] ?? ownLine(index);
+export function lineOf({ lines }: ReadHistory): LineMapper {
+  return lines === undefined ? oneEventPerLine : (index) => lines[index] ?? oneEventPerLine(index);
 }
 
-function placeOf(name: string, history: ReadHistory, index: number): string {
+function formatLocation(name: string, history: ReadHistory, index: number): string {
   return `${history.fileOf?.(index) ?? name}:${lineOf(history)(index)}`;
 }
 
-function malformedOperation(where: string, message: string, model: string): UserError {
+function malformedOperationError(where: string, message: string, model: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E104',
@@ -126,8 +127,8 @@ function malformedOperation(where: string, message: string, model: string): User
   });
 }
 
-export function modelOf(model: string | Model): Model {
-  return typeof model === 'string' ? modelNamed(model) : model;
+export function resolveModel(model: string | Model): Model {
+  return typeof model === 'string' ? findModel(model) : model;
 }
 
 /** Maps Maelstrom and Knossos workload names to Gong's models. */
@@ -139,11 +140,11 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Looks up a model, ignoring case and separators. Throws GONG-E105 if the name is unknown. */
-export function modelNamed(name: string): Model {
-  const plain = plainName(ALIASES.get(plainName(name)) ?? name);
-  const model = MODELS.values().find((its) => plainName(its.name) === plain);
+export function findModel(name: string): Model {
+  const plain = normalizeName(ALIASES.get(normalizeName(name)) ?? name);
+  const model = MODELS.values().find((its) => normalizeName(its.name) === plain);
   if (model !== undefined) return model;
-  const level = levelCalled(name);
+  const level = parseLevel(name);
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E105',
@@ -163,18 +164,18 @@ export function modelNamed(name: string): Model {
 export function guessModel(
   path: string,
   { columns }: Pick<ReadHistory, 'columns'>,
-  states?: FirstStates,
+  states?: InitialStates,
 ): Model {
   const functions = new Set(columns.functions);
   const { refused } = columns;
-  const asked = functions.union(new Set(refused?.functions));
+  const attempted = functions.union(new Set(refused?.functions));
   const all = function* (): Generator<Operation> {
     yield* unlikeOperations(columns);
     if (refused !== undefined) yield* unlikeOperations(refused);
   };
   const model =
-    inferModel(asked, all(), (model) => canBegin(model, states)) ??
-    inferModel(asked, all()) ??
+    inferModel(attempted, all(), (model) => acceptsInitialStates(model, states)) ??
+    inferModel(attempted, all()) ??
     (functions.size === 0
       ? MODELS.get('register')
       : inferModel(functions, unlikeOperations(columns)));
@@ -197,7 +198,7 @@ export function guessModel(
 }
 
 /** Returns the error for a custom model that throws, hangs or returns an invalid result. */
-export function modelFault(parts: {
+export function modelFaultError(parts: {
   /** The location of the operation that the model failed on, as `file:line`. */
   readonly where: string;
   readonly model: string;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { checkKey, MODELS, Table, type Model, type Operation } from '../../../checker/index.ts';
-import { historyOf } from '../../../checker/testing/weaken.ts';
+import { counterexampleHistory } from '../../../checker/testing/weaken.ts';
 import { defined } from '../../lib/assert.ts';
 import { CORPUS } from '../../dev/testing/needs.ts';
 import { present } from '../../dev/testing/present.ts';
@@ -41,9 +41,9 @@ describe.runIf(isPresent)('counterexamples from the corpus', () => {
         failed++;
         const counterexample = defined(verdict.counterexample, 'one');
         expect(counterexample.isMinimal).toBe(true);
-        expect(isLegal(historyOf(counterexample, model), model)).toBe(false);
+        expect(isLegal(counterexampleHistory(counterexample, model), model)).toBe(false);
         for (const { operation, isWeak } of counterexample.operations) {
-          const rest = historyOf(counterexample, model, operation.id);
+          const rest = counterexampleHistory(counterexample, model, operation.id);
           expect(isWeak || isLegal(rest, model)).toBe(true);
         }
       }

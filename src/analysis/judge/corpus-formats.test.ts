@@ -35,7 +35,7 @@ const entries = isPresent
   : [];
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 4e9 };
 
-function eventsOf(text: string, options: ReadOptions): readonly HistoryEvent[] {
+function parseEvents(text: string, options: ReadOptions): readonly HistoryEvent[] {
   const events: HistoryEvent[] = [];
   const pairing = new Pairing();
   const add = (event: HistoryEvent): ReturnType<Pairing['add']> => {
@@ -65,7 +65,7 @@ describe.runIf(isPresent)('corpus histories converted to other formats', () => {
     '$file keeps its verdict after conversion to EDN, CSV and text',
     ({ file, model, valid, initial = null, nil }) => {
       const text = readFileSync(`${CORPUS}${file}`, 'utf8');
-      const events = eventsOf(text, {
+      const events = parseEvents(text, {
         ...(initial === null ? {} : { initial }),
         ...(nil === undefined ? {} : { nil }),
       });
@@ -76,7 +76,7 @@ describe.runIf(isPresent)('corpus histories converted to other formats', () => {
         const written = writer.head + events.map((event) => writer.write(event)).join('');
         // The text format stores keys only in pairs and does not record the meaning of nil.
         const hasKeys = events.some(({ key }) => key !== undefined);
-        const read = eventsOf(
+        const read = parseEvents(
           written,
           format === 'txt' ? { nil: 'absent', isIndependent: hasKeys } : {},
         );

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import type { GenerateOptions } from '../../../checker/testing/generate.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { decideAll, type DecideOptions } from './decide-all.ts';
-import { monotonicNs } from './allowance.ts';
-import type { Proved } from './prove.ts';
+import { monotonicNs } from './analysis-budget.ts';
+import type { KeyResult } from './prove.ts';
 import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
 
 const program = (name: string): URL => new URL(`./testdata/${name}.ts`, import.meta.url);
@@ -13,7 +13,7 @@ const program = (name: string): URL => new URL(`./testdata/${name}.ts`, import.m
  * A history with one large key and many small keys, one of them invalid. The large key keeps the
  * main thread busy while the workers start.
  */
-const UNEVEN: GenerateOptions = {
+const UNEVEN_KEYS: GenerateOptions = {
   seed: 4,
   model: 'cas-register',
   operations: 4_000,
@@ -23,7 +23,7 @@ const UNEVEN: GenerateOptions = {
   plant: { kind: 'stale-read', at: 0.5 },
 };
 
-const SURE = {
+const CERTAIN_VIOLATION = {
   seed: 9,
   model: 'register',
   operations: 600,
@@ -37,7 +37,7 @@ async function decide(
   { model, parts, grouped }: KeyedHistory,
   sharing: Partial<DecideOptions['sharing']> & { readonly threads: number },
   options: Partial<DecideOptions> = {},
-): Promise<readonly Proved[]> {
+): Promise<readonly KeyResult[]> {
   return decideAll(parts, model, {
     now: monotonicNs,
     deadlineNs: monotonicNs() + 1_000 * SECOND,
@@ -48,7 +48,7 @@ async function decide(
 }
 
 /** Extracts the fields of the verdicts that must not depend on which thread computed them. */
-function said(proved: readonly Proved[]): unknown {
+function summarizeVerdicts(proved: readonly KeyResult[]): unknown {
   return proved.map(({ verdict, isVerified, wrong }) => {
     const { valid, key, operations } = verdict;
     const found = verdict.valid === false ? verdict.stuck.operation.id : undefined;
@@ -77,19 +77,21 @@ test('every key gets the same verdict with 0, 1 and 3 threads', async () => {
         let leap = 0;
         const now = (): number => monotonicNs() + (leap += SECOND / 20);
         const deadlineNs = Infinity;
-        expect(said(await decide(history, { threads }, { now, deadlineNs }))).toEqual(said(alone));
+        expect(summarizeVerdicts(await decide(history, { threads }, { now, deadlineNs }))).toEqual(
+          summarizeVerdicts(alone),
+        );
       }
     }),
     // A randomly planted read may not be stale; the fixed examples are certain violations.
-    { numRuns: 4, examples: [[SURE], [{ ...SURE, seed: 10 }]] },
+    { numRuns: 4, examples: [[CERTAIN_VIOLATION], [{ ...CERTAIN_VIOLATION, seed: 10 }]] },
   );
   expect(seen.valid).toBeGreaterThan(10);
   expect(seen.invalid).toBeGreaterThan(1);
 }, 120_000);
 
 describe('worker thread failures', () => {
-  const history = keyedHistory(UNEVEN);
-  const leaping = (): Partial<DecideOptions> => {
+  const history = keyedHistory(UNEVEN_KEYS);
+  const makeJumpingClock = (): Partial<DecideOptions> => {
     let leap = 0;
     return { now: () => monotonicNs() + (leap += SECOND / 20), deadlineNs: Infinity };
   };
@@ -99,13 +101,15 @@ describe('worker thread failures', () => {
     ['the workers throw on every key', program('refusing-pool-thread')],
     ['the worker module does not exist', new URL('file:///nowhere/thread.ts')],
   ])('every key still gets a verdict if %s', async (_, file) => {
-    const proved = await decide(history, { threads: 2, program: file }, leaping());
-    expect(said(proved)).toEqual(said(await decide(history, { threads: 0 })));
+    const proved = await decide(history, { threads: 2, program: file }, makeJumpingClock());
+    expect(summarizeVerdicts(proved)).toEqual(
+      summarizeVerdicts(await decide(history, { threads: 0 })),
+    );
   });
 
   test('a thread that runs out of memory leaves at most one key unknown', async () => {
     const hungry = { threads: 1, program: program('hungry-pool-thread'), heapMebibytesMax: 32 };
-    const proved = await decide(history, hungry, leaping());
+    const proved = await decide(history, hungry, makeJumpingClock());
     expect(proved).toHaveLength(history.parts.length);
     const unknown = proved.filter(({ verdict }) => verdict.valid === 'unknown');
     expect(unknown.length).toBeLessThanOrEqual(1);
@@ -114,7 +118,7 @@ describe('worker thread failures', () => {
 });
 
 test('a hard key does not starve the other keys, but gets the time that they leave', async () => {
-  const history = keyedHistory({ ...UNEVEN, keys: 5, operations: 2_000 });
+  const history = keyedHistory({ ...UNEVEN_KEYS, keys: 5, operations: 2_000 });
   // The clock moves only when it is read, which happens a few times for each key.
   let time = 0;
   const begin = time;
@@ -131,7 +135,7 @@ test('a hard key does not starve the other keys, but gets the time that they lea
 });
 
 test('an interruption makes all unchecked keys unknown', async () => {
-  const history = keyedHistory(UNEVEN);
+  const history = keyedHistory(UNEVEN_KEYS);
   for (const threads of [0, 2]) {
     const controller = new AbortController();
     const { signal } = controller;

@@ -2,15 +2,22 @@ import { setImmediate } from 'node:timers/promises';
 import { GRACE_NS, type GroupedColumns, type Model } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { untouched, type Part } from './part.ts';
+import { makeUnsearchedVerdict, type KeyPartition } from './key-partition.ts';
 import type { Pool, PoolOptions } from './pool.ts';
-import { isUnsettled, prove, settled, unproved, type Proved, type ProveOptions } from './prove.ts';
+import {
+  needsMoreTime,
+  prove,
+  mergeAttempts,
+  makeResultWithoutSearch,
+  type KeyResult,
+  type ProveOptions,
+} from './prove.ts';
 import {
   interrupt,
   operationsLeft,
-  shareNs,
-  take,
-  workQueue,
+  timeShareNs,
+  claimNextKey,
+  createWorkQueue,
   type WorkQueue,
 } from './work-queue.ts';
 
@@ -21,7 +28,7 @@ export interface JudgeProgress {
 }
 
 /** The data and options that worker threads need to check some of the keys. */
-export interface Sharing extends Pick<
+export interface WorkerOptions extends Pick<
   PoolOptions,
   'threads' | 'program' | 'heapMebibytesMax' | 'patienceNs'
 > {
@@ -41,17 +48,17 @@ export interface DecideOptions extends ProveOptions {
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
   /** If absent, the calling thread checks all keys. */
-  readonly sharing?: Sharing | undefined;
+  readonly sharing?: WorkerOptions | undefined;
 }
 
 /** The approximate interval at which the search yields to the event loop. */
-const TURN_NS = 20 * MILLISECOND;
+const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
-const SHARING_PAYS_NS = 60 * MILLISECOND;
+const WORKERS_AFTER_NS = 60 * MILLISECOND;
 /** The fraction of the time budget for the first round. A lone key gets the entire budget. */
-const FIRST_ROUND = 0.25;
+const FIRST_ROUND_SHARE = 0.25;
 /** A key is retried only if its new time share exceeds the previous one by this factor. */
-const RETRY_GAIN = 1.5;
+const RETRY_TIME_FACTOR = 1.5;
 
 /**
  * Checks every key in rounds, without blocking the event loop. Returns one result per partition.
@@ -65,20 +72,20 @@ const RETRY_GAIN = 1.5;
  * verdict only for keys that run out of time or memory.
  */
 export async function decideAll(
-  parts: readonly Part[],
+  parts: readonly KeyPartition[],
   model: Model,
   options: DecideOptions,
-): Promise<readonly Proved[]> {
-  using rounds = new Rounds(parts, model, options);
+): Promise<readonly KeyResult[]> {
+  using rounds = new RoundScheduler(parts, model, options);
   return await rounds.decide();
 }
 
-class Rounds implements Disposable {
-  readonly #parts: readonly Part[];
+class RoundScheduler implements Disposable {
+  readonly #parts: readonly KeyPartition[];
   readonly #model: Model;
   readonly #options: DecideOptions;
   readonly #begin: number;
-  readonly #proved: (Proved | undefined)[];
+  readonly #proved: (KeyResult | undefined)[];
   /** The time that each key was given in its last round, in nanoseconds. */
   readonly #shares: Float64Array;
   /** The keys of the current round that have no result yet. */
@@ -86,23 +93,23 @@ class Rounds implements Disposable {
   #queue: WorkQueue | undefined;
   #pool: Pool | undefined;
   #isPoolPossible: boolean;
-  #turnEnds: number;
+  #yieldAtNs: number;
   #operationsDone = 0;
   #keysDecided = 0;
   #keysInvalid = 0;
   readonly #onAbort = (): void => {
     if (this.#queue !== undefined) interrupt(this.#queue);
-    this.#pool?.interrupted();
+    this.#pool?.stopSoon();
   };
 
-  constructor(parts: readonly Part[], model: Model, options: DecideOptions) {
+  constructor(parts: readonly KeyPartition[], model: Model, options: DecideOptions) {
     this.#parts = parts;
     this.#model = model;
     this.#options = options;
     this.#proved = parts.map(() => undefined);
     this.#shares = new Float64Array(parts.length);
     this.#begin = options.now();
-    this.#turnEnds = this.#begin + TURN_NS;
+    this.#yieldAtNs = this.#begin + YIELD_INTERVAL_NS;
     this.#isPoolPossible = parts.length > 1 && (options.sharing?.threads ?? 0) > 0;
     options.signal?.addEventListener('abort', this.#onAbort);
   }
@@ -112,11 +119,13 @@ class Rounds implements Disposable {
     this.#pool?.[Symbol.dispose]();
   }
 
-  async decide(): Promise<readonly Proved[]> {
+  async decide(): Promise<readonly KeyResult[]> {
     const { now, deadlineNs } = this.#options;
     const keys = this.#parts.map((_, key) => key);
     const isOnly = keys.length === 1;
-    const first = isOnly ? deadlineNs : this.#begin + FIRST_ROUND * (deadlineNs - this.#begin);
+    const first = isOnly
+      ? deadlineNs
+      : this.#begin + FIRST_ROUND_SHARE * (deadlineNs - this.#begin);
     const size = (key: number): number => this.#part(key).operations;
     const { memoryBytesMax } = this.#options;
     const mostLanes = this.#isPoolPossible ? 1 + (this.#options.sharing?.threads ?? 0) : 1;
@@ -128,20 +137,20 @@ class Rounds implements Disposable {
       isCrowded && isShortOfMemory(defined(this.#proved[key], 'the key has a result'));
     for (;;) {
       const left = deadlineNs - now();
-      if (this.#isOver() || left <= 0) break;
-      const unsettled = bySize.filter((key) => isUnsettled(this.#result(key))).toReversed();
+      if (this.#isInterrupted() || left <= 0) break;
+      const unsettled = bySize.filter((key) => needsMoreTime(this.#result(key))).toReversed();
       // Keys that need more time and keys that need more memory get about the same share.
       const crowded = bySize.filter(crowdedOut).length;
       const forThese = left * (unsettled.length / Math.max(1, unsettled.length + crowded));
       const share = Math.min(forThese, (forThese * this.#lanes()) / unsettled.length);
       const worthwhile = unsettled.filter(
-        (key) => share > RETRY_GAIN * (this.#shares[key] as number),
+        (key) => share > RETRY_TIME_FACTOR * (this.#shares[key] as number),
       );
       if (worthwhile.length === 0) break;
       await this.#round(worthwhile, { deadlineNs: now() + forThese, memory, isBySize: false });
     }
     const alone = bySize.filter(crowdedOut).toReversed();
-    if (!this.#isOver() && alone.length > 0) {
+    if (!this.#isInterrupted() && alone.length > 0) {
       this.#pool?.[Symbol.dispose]();
       this.#isPoolPossible = false;
       await this.#round(alone, { deadlineNs, memory: memoryBytesMax, isBySize: false });
@@ -151,72 +160,72 @@ class Rounds implements Disposable {
 
   async #round(keys: readonly number[], limits: RoundLimits): Promise<void> {
     this.#open = new Set(keys);
-    this.#queue = workQueue(keys, (key) => this.#part(key).operations, limits.isBySize);
+    this.#queue = createWorkQueue(keys, (key) => this.#part(key).operations, limits.isBySize);
     const left = limits.deadlineNs - this.#options.now();
     // These shares are estimates for the workers' keys; this thread overwrites those of its own.
     for (const [at, key] of keys.entries()) {
-      this.#shares[key] = shareNs(this.#queue, at, left, this.#lanes());
+      this.#shares[key] = timeShareNs(this.#queue, at, left, this.#lanes());
     }
-    this.#lendToPool(limits);
+    this.#dispatchToPool(limits);
     await this.#work(this.#queue, limits);
-    await this.#pool?.through();
-    for (const [key, reason] of this.#pool?.unbearable ?? []) {
-      this.#record(key, unproved(untouched(this.#part(key), reason)));
+    await this.#pool?.waitUntilIdle();
+    for (const [key, reason] of this.#pool?.fatalKeys ?? []) {
+      this.#record(key, makeResultWithoutSearch(makeUnsearchedVerdict(this.#part(key), reason)));
     }
     // The calling thread checks the keys that a crashed or failed worker left behind.
-    if (this.#open.size > 0 && !this.#isOver() && !this.#isOverdue()) {
-      this.#queue = workQueue(
+    if (this.#open.size > 0 && !this.#isInterrupted() && !this.#isOverdue()) {
+      this.#queue = createWorkQueue(
         [...this.#open],
         (key) => this.#part(key).operations,
         limits.isBySize,
       );
       await this.#work(this.#queue, limits);
     }
-    const reason = this.#isOver() ? 'interrupted' : 'time';
+    const reason = this.#isInterrupted() ? 'interrupted' : 'time';
     for (const key of this.#open)
-      this.#proved[key] ??= unproved(untouched(this.#part(key), reason));
+      this.#proved[key] ??= makeResultWithoutSearch(makeUnsearchedVerdict(this.#part(key), reason));
   }
 
   /** Checks keys in the calling thread until the queue is empty. */
   async #work(queue: WorkQueue, limits: RoundLimits): Promise<void> {
     const { now } = this.#options;
-    if (this.#isOver()) interrupt(queue);
-    for (let at = take(queue); at !== undefined; at = take(queue)) {
+    if (this.#isInterrupted()) interrupt(queue);
+    for (let at = claimNextKey(queue); at !== undefined; at = claimNextKey(queue)) {
       const key = queue.order[at] as number;
       // A small key never checks the clock, but there may be millions of them.
       if (this.#isOverdue()) {
-        while (take(queue) !== undefined) continue;
+        while (claimNextKey(queue) !== undefined) continue;
         return;
       }
       const begin = now();
-      const share = shareNs(queue, at, limits.deadlineNs - begin, this.#lanes());
+      const share = timeShareNs(queue, at, limits.deadlineNs - begin, this.#lanes());
       this.#shares[key] = share;
       const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
       const proving = prove(this.#part(key).table(), this.#model, budget, this.#options);
       let step = proving.next();
       while (step.done !== true) {
-        if (now() >= this.#turnEnds) await this.#turn(limits);
-        if (this.#isOver()) return;
+        if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);
+        if (this.#isInterrupted()) return;
         step = proving.next();
       }
       this.#record(key, step.value);
-      if (now() >= this.#turnEnds) await this.#turn(limits);
+      if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);
     }
   }
 
-  async #turn(limits: RoundLimits): Promise<void> {
-    if (this.#isPoolPossible && this.#pool === undefined && this.#pays()) {
+  async #yieldToEventLoop(limits: RoundLimits): Promise<void> {
+    if (this.#isPoolPossible && this.#pool === undefined && this.#areWorkersWorthwhile()) {
       await this.#startPool();
-      this.#lendToPool(limits);
+      this.#dispatchToPool(limits);
     }
     await setImmediate();
-    this.#turnEnds = this.#options.now() + TURN_NS;
+    this.#yieldAtNs = this.#options.now() + YIELD_INTERVAL_NS;
   }
 
   /** Whether worker threads would save more time than they take to start. */
-  #pays(): boolean {
+  #areWorkersWorthwhile(): boolean {
     const { now, sharing } = this.#options;
-    const afterNs = sharing?.afterNs ?? SHARING_PAYS_NS;
+    const afterNs = sharing?.afterNs ?? WORKERS_AFTER_NS;
     const elapsed = now() - this.#begin;
     const left = this.#queue === undefined ? 0 : operationsLeft(this.#queue);
     if (left === 0 || elapsed < afterNs) return false;
@@ -226,7 +235,7 @@ class Rounds implements Disposable {
   async #startPool(): Promise<void> {
     const { sharing, engine, isVerified, explainNs } = this.#options;
     const { history, ...rest } = defined(sharing, 'sharing is enabled');
-    const [{ Pool: Threads }, { share }] = await Promise.all([
+    const [{ Pool: Threads }, { shareHistory }] = await Promise.all([
       import('./pool.ts'),
       import('./shared-history.ts'),
     ]);
@@ -235,23 +244,23 @@ class Rounds implements Disposable {
       engine,
       isVerified,
       explainNs,
-      history: share(history),
+      history: shareHistory(history),
       model: this.#model.name,
       onProved: (key, proved) => this.#record(key, proved),
     });
   }
 
-  #lendToPool({ deadlineNs, memory }: RoundLimits): void {
+  #dispatchToPool({ deadlineNs, memory }: RoundLimits): void {
     if (this.#pool === undefined || this.#queue === undefined) return;
     const leftNs = deadlineNs - this.#options.now();
     const lanes = this.#lanes();
     this.#pool.begin({ queue: this.#queue, leftNs, lanes, memoryBytesMax: memory });
   }
 
-  #record(key: number, proved: Proved): void {
+  #record(key: number, proved: KeyResult): void {
     if (!this.#open.delete(key)) return;
     const before = this.#proved[key];
-    this.#proved[key] = settled(before, proved);
+    this.#proved[key] = mergeAttempts(before, proved);
     this.#operationsDone += this.#part(key).operations;
     if (before === undefined) {
       this.#keysDecided++;
@@ -262,7 +271,7 @@ class Rounds implements Disposable {
     onProgress?.({ keysDecided: this.#keysDecided, keysTotal, keysInvalid: this.#keysInvalid });
   }
 
-  #isOver(): boolean {
+  #isInterrupted(): boolean {
     return this.#options.signal?.aborted === true;
   }
 
@@ -275,11 +284,11 @@ class Rounds implements Disposable {
     return 1 + (this.#pool?.threads ?? 0);
   }
 
-  #part(key: number): Part {
-    return this.#parts[key] as Part;
+  #part(key: number): KeyPartition {
+    return this.#parts[key] as KeyPartition;
   }
 
-  #result(key: number): Proved {
+  #result(key: number): KeyResult {
     return defined(this.#proved[key], 'every key was decided');
   }
 }
@@ -291,6 +300,6 @@ interface RoundLimits {
   readonly isBySize: boolean;
 }
 
-function isShortOfMemory({ verdict }: Proved): boolean {
+function isShortOfMemory({ verdict }: KeyResult): boolean {
   return verdict.valid === 'unknown' && verdict.reason === 'memory';
 }

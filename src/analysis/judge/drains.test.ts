@@ -8,7 +8,10 @@ const directory = await mkdtemp(join(tmpdir(), 'gong-drains-'));
 afterAll(() => rm(directory, { recursive: true }));
 
 /** Checks a history whose lines have the form `process type f value`, with EDN values. */
-async function judged(lines: readonly string[], options: JudgeOptions = {}): Promise<Judgement> {
+async function checkLines(
+  lines: readonly string[],
+  options: JudgeOptions = {},
+): Promise<Judgement> {
   const file = join(directory, 'history.edn');
   const entries = lines.map((line) => {
     const [process, type, f, ...value] = line.split(' ');
@@ -22,7 +25,7 @@ const PUT = ['0 invoke enqueue 1', '0 ok enqueue 1', '0 invoke enqueue 2', '0 ok
 const drained = (value: string): readonly string[] => ['1 invoke drain nil', `1 ok drain ${value}`];
 
 test('a drained queue is checked without ordering, and a note suggests --model queue', async () => {
-  const { verdict, remarks } = await judged([...PUT, ...drained('[1 2]')]);
+  const { verdict, remarks } = await checkLines([...PUT, ...drained('[1 2]')]);
   expect(verdict).toMatchObject({ valid: true, model: 'unordered-queue', isRearranged: true });
   // The counts are those of the file: a drain is one operation.
   expect(verdict).toMatchObject({ operations: 3, completed: 3, crashed: 0 });
@@ -30,16 +33,16 @@ test('a drained queue is checked without ordering, and a note suggests --model q
 });
 
 test('an out-of-order drain violates the model queue but not unordered-queue', async () => {
-  const { verdict, remarks } = await judged([...PUT, ...drained('[2 1]')]);
+  const { verdict, remarks } = await checkLines([...PUT, ...drained('[2 1]')]);
   expect(verdict).toMatchObject({ valid: true, model: 'unordered-queue' });
   expect(remarks).toEqual([expect.anything(), expect.stringMatching(/--model queue\b/)]);
-  const named = await judged([...PUT, ...drained('[2 1]')], { model: 'queue' });
+  const named = await checkLines([...PUT, ...drained('[2 1]')], { model: 'queue' });
   expect(named).toMatchObject({ verdict: { valid: false, model: 'queue' } });
   expect(named.remarks).toEqual([expect.stringContaining('--model unordered-queue')]);
 });
 
 test('a violation by a drain is reported with the line of the drain', async () => {
-  const { verdict } = await judged([...PUT, ...drained('[2 1]'), ...drained('[1]')]);
+  const { verdict } = await checkLines([...PUT, ...drained('[2 1]'), ...drained('[1]')]);
   expect(verdict).toMatchObject({
     valid: false,
     model: 'unordered-queue',
@@ -48,17 +51,17 @@ test('a violation by a drain is reported with the line of the drain', async () =
 });
 
 test('a drain that overlaps other operations produces a note only if the model checks order', async () => {
-  const [begun = '', ended = ''] = drained('[2 1]');
-  const crowded = ['2 invoke drain nil', begun, '2 ok drain []', ended];
-  const { verdict, remarks } = await judged([...PUT, ...crowded], { model: 'queue' });
+  const [invocation = '', ended = ''] = drained('[2 1]');
+  const crowded = ['2 invoke drain nil', invocation, '2 ok drain []', ended];
+  const { verdict, remarks } = await checkLines([...PUT, ...crowded], { model: 'queue' });
   expect(verdict).toMatchObject({ valid: true, model: 'queue' });
   expect(remarks).toEqual([expect.stringMatching(/overlap.*\(2\)/)]);
-  const unordered = await judged([...PUT, ...crowded], { model: 'unordered-queue' });
+  const unordered = await checkLines([...PUT, ...crowded], { model: 'unordered-queue' });
   expect(unordered).toMatchObject({ verdict: { valid: true }, remarks: [] });
 });
 
 test('a drain that does not list its elements is rejected with its line number', async () => {
-  await expect(judged([...PUT, ...drained(':exhausted')])).rejects.toMatchObject({
+  await expect(checkLines([...PUT, ...drained(':exhausted')])).rejects.toMatchObject({
     code: 'GONG-E104',
     message: expect.stringMatching(/:5: .*"exhausted"/),
   });

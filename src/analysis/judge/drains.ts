@@ -12,14 +12,14 @@ export interface DrainedHistory {
   readonly type: 'drained';
   readonly history: ReadHistory;
   /** The number of drains that overlapped other operations on the same queue. */
-  readonly crowded: number;
+  readonly overlappedDrains: number;
 }
 
 /**
  * Expands each drain into dequeues. Returns undefined if there are no drains or `model` is not a
  * queue; `model` is undefined if it has yet to be inferred.
  */
-export function withDrainsApart(
+export function expandDrains(
   history: ReadHistory,
   model: Model | undefined,
 ): DrainedHistory | MalformedDrain | undefined {
@@ -27,7 +27,7 @@ export function withDrainsApart(
   if (model !== undefined && !isQueue) return undefined;
   const apart = withoutDrains(history.columns, history.events);
   if (apart?.type !== 'undrained') return apart;
-  const { startOf, columns, crowded } = apart;
+  const { startOf, columns, crowded: overlappedDrains } = apart;
   const lines = history.lines ?? Int32Array.from({ length: history.events }, (_, at) => at + 1);
   const moved = (event: HistoryEvent): HistoryEvent => ({
     ...event,
@@ -35,5 +35,5 @@ export function withDrainsApart(
   });
   const nemesis = history.nemesis.map(moved);
   const its = { ...history, columns, nemesis, lines: spread(lines, startOf) };
-  return { type: 'drained', history: its, crowded };
+  return { type: 'drained', history: its, overlappedDrains };
 }

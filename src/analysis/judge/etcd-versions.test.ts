@@ -4,15 +4,15 @@ import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { judgeFile } from './judge.ts';
 import {
-  deletePart,
-  done,
-  found,
-  getPart,
+  deleteOp,
+  txnResponse,
+  rangeResponse,
+  rangeOp,
   kv,
   NEVER,
   oldestOperation,
   operation,
-  putPart,
+  putOp,
   range,
   txn,
   writeReport,
@@ -24,7 +24,7 @@ const directory = mkdtempSync(path.join(tmpdir(), 'gong-etcd-versions-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 let reports = 0;
-async function judged(...clients: readonly (readonly Operation[])[]) {
+async function checkReport(...clients: readonly (readonly Operation[])[]) {
   const { verdict, remarks } = await judgeFile(
     writeReport(path.join(directory, String(reports++)), clients),
   );
@@ -33,73 +33,107 @@ async function judged(...clients: readonly (readonly Operation[])[]) {
 
 /** Writes two keys: a is 1 at revision 2, and b is 2 at revision 3. */
 const AB: readonly Operation[] = [
-  operation(1, [10, 20], txn([putPart('a', '1')]), done(2, {})),
-  operation(1, [30, 40], txn([putPart('b', '2')]), done(3, {})),
+  operation(1, [10, 20], txn([putOp('a', '1')]), txnResponse(2, {})),
+  operation(1, [30, 40], txn([putOp('b', '2')]), txnResponse(3, {})),
 ];
 const ALL = { Start: 'a', End: 'z' };
 const LATER = [50, 60] as const;
 
 test.each<[verdict: 'legal' | 'illegal', what: string, asked: Members, answer: Members]>([
-  ['legal', 'keys without values', { KeysOnly: true }, found(3, [kv('a', '', 2), kv('b', '', 3)])],
-  ['legal', 'the first key', { KeysOnly: true, Limit: 1 }, found(3, [kv('a', '', 2)], 2)],
+  [
+    'legal',
+    'keys without values',
+    { KeysOnly: true },
+    rangeResponse(3, [kv('a', '', 2), kv('b', '', 3)]),
+  ],
+  ['legal', 'the first key', { KeysOnly: true, Limit: 1 }, rangeResponse(3, [kv('a', '', 2)], 2)],
   [
     'illegal',
     'more keys than its limit',
     { KeysOnly: true, Limit: 1 },
-    found(3, [kv('a', '', 2), kv('b', '', 3)]),
+    rangeResponse(3, [kv('a', '', 2), kv('b', '', 3)]),
   ],
-  ['illegal', 'the wrong key first', { KeysOnly: true, Limit: 1 }, found(3, [kv('b', '', 3)], 2)],
-  ['illegal', 'one key too few', { KeysOnly: true }, found(3, [kv('a', '', 2)])],
+  [
+    'illegal',
+    'the wrong key first',
+    { KeysOnly: true, Limit: 1 },
+    rangeResponse(3, [kv('b', '', 3)], 2),
+  ],
+  ['illegal', 'one key too few', { KeysOnly: true }, rangeResponse(3, [kv('a', '', 2)])],
   [
     'illegal',
     'a key with a wrong revision',
     { KeysOnly: true },
-    found(3, [kv('a', '', 3), kv('b', '', 3)]),
+    rangeResponse(3, [kv('a', '', 3), kv('b', '', 3)]),
   ],
   [
     'illegal',
     'values despite KeysOnly',
     { KeysOnly: true },
-    found(3, [kv('a', '1', 2), kv('b', '', 3)]),
+    rangeResponse(3, [kv('a', '1', 2), kv('b', '', 3)]),
   ],
-  ['illegal', 'no values without KeysOnly', {}, found(3, [kv('a', '', 2), kv('b', '', 3)])],
-  ['legal', 'all keys from a start key on', { Start: 'b', End: '\0' }, found(3, [kv('b', '2', 3)])],
-  ['legal', 'a count', { CountOnly: true }, found(3, [], 2)],
-  ['legal', 'a count that ignores its limit', { CountOnly: true, Limit: 1 }, found(3, [], 2)],
-  ['legal', 'a count instead of keys', { CountOnly: true, KeysOnly: true }, found(3, [], 2)],
-  ['illegal', 'a stale count', { CountOnly: true }, found(2, [], 1)],
-  ['illegal', 'a stale count with the newest revision', { CountOnly: true }, found(3, [], 1)],
-])('it is %s for an etcd 3.7 range request to return %s', async (verdict, _, asked, answer) => {
+  ['illegal', 'no values without KeysOnly', {}, rangeResponse(3, [kv('a', '', 2), kv('b', '', 3)])],
+  [
+    'legal',
+    'all keys from a start key on',
+    { Start: 'b', End: '\0' },
+    rangeResponse(3, [kv('b', '2', 3)]),
+  ],
+  ['legal', 'a count', { CountOnly: true }, rangeResponse(3, [], 2)],
+  [
+    'legal',
+    'a count that ignores its limit',
+    { CountOnly: true, Limit: 1 },
+    rangeResponse(3, [], 2),
+  ],
+  [
+    'legal',
+    'a count instead of keys',
+    { CountOnly: true, KeysOnly: true },
+    rangeResponse(3, [], 2),
+  ],
+  ['illegal', 'a stale count', { CountOnly: true }, rangeResponse(2, [], 1)],
+  [
+    'illegal',
+    'a stale count with the newest revision',
+    { CountOnly: true },
+    rangeResponse(3, [], 1),
+  ],
+])('it is %s for an etcd 3.7 range request to return %s', async (verdict, _, request, answer) => {
   const valid = verdict === 'legal';
-  const read = operation(2, LATER, range({ ...ALL, ...asked }), answer);
-  expect(await judged(AB, [read])).toEqual({ valid, completed: 3, crashed: 0, remarks: [] });
+  const read = operation(2, LATER, range({ ...ALL, ...request }), answer);
+  expect(await checkReport(AB, [read])).toEqual({ valid, completed: 3, crashed: 0, remarks: [] });
   // Check the same range request inside a transaction.
-  const inside = done(Number(answer['Revision']), answer['Range'] as Members);
-  const transaction = operation(2, LATER, txn([getPart({ ...ALL, ...asked })]), inside);
-  expect(await judged(AB, [transaction])).toMatchObject({ valid });
+  const inside = txnResponse(Number(answer['Revision']), answer['Range'] as Members);
+  const transaction = operation(2, LATER, txn([rangeOp({ ...ALL, ...request })]), inside);
+  expect(await checkReport(AB, [transaction])).toMatchObject({ valid });
 });
 
 test('a count after a delete no longer includes the deleted key', async () => {
-  const gone = operation(2, LATER, txn([deletePart('a')]), done(4, { Deleted: 1 }));
+  const gone = operation(2, LATER, txn([deleteOp('a')]), txnResponse(4, { Deleted: 1 }));
   const counted = (count: number): Operation =>
-    operation(3, [70, 80], range({ ...ALL, CountOnly: true }), found(4, [], count));
-  expect(await judged(AB, [gone], [counted(1)])).toMatchObject({ valid: true });
-  expect(await judged(AB, [gone], [counted(2)])).toMatchObject({ valid: false });
-  const nothing = operation(2, LATER, txn([deletePart('a')]), done(3, { Deleted: 0 }));
-  expect(await judged(AB, [nothing])).toMatchObject({ valid: false });
+    operation(3, [70, 80], range({ ...ALL, CountOnly: true }), rangeResponse(4, [], count));
+  expect(await checkReport(AB, [gone], [counted(1)])).toMatchObject({ valid: true });
+  expect(await checkReport(AB, [gone], [counted(2)])).toMatchObject({ valid: false });
+  const nothing = operation(2, LATER, txn([deleteOp('a')]), txnResponse(3, { Deleted: 0 }));
+  expect(await checkReport(AB, [nothing])).toMatchObject({ valid: false });
 });
 
 test('deleting a range removes all its keys at once', async () => {
   const keys = { Type: 'delete-operation', Delete: { Key: 'a', End: 'c' } };
   const gone = (Deleted: number): Operation =>
-    operation(2, LATER, txn([keys]), done(4, { Deleted }));
-  expect(await judged(AB, [gone(2)], reads(found(4, [])))).toMatchObject({ valid: true });
-  expect(await judged(AB, [gone(1)], reads(found(4, [])))).toMatchObject({ valid: false });
+    operation(2, LATER, txn([keys]), txnResponse(4, { Deleted }));
+  expect(await checkReport(AB, [gone(2)], reads(rangeResponse(4, [])))).toMatchObject({
+    valid: true,
+  });
+  expect(await checkReport(AB, [gone(1)], reads(rangeResponse(4, [])))).toMatchObject({
+    valid: false,
+  });
 });
 
-const PUT_C = txn([putPart('c', '3')]);
-const WITH_C = found(4, [kv('a', '1', 2), kv('b', '2', 3), kv('c', '3', 4)]);
-const WITHOUT_C = found(3, [kv('a', '1', 2), kv('b', '2', 3)]);
+const PUT_C = txn([putOp('c', '3')]);
+const WITH_C = rangeResponse(4, [kv('a', '1', 2), kv('b', '2', 3), kv('c', '3', 4)]);
+const WITHOUT_C = rangeResponse(3, [kv('a', '1', 2), kv('b', '2', 3)]);
 const reads = (...answers: readonly Members[]): readonly Operation[] =>
   answers.map((answer, i) => operation(3, [70 + 10 * i, 75 + 10 * i], range(ALL), answer));
 
@@ -112,50 +146,59 @@ test.each<[what: string, write: Operation]>([
   'a write %s may take effect immediately, later or never, but cannot be undone',
   async (_, write) => {
     const count = { completed: 4, crashed: 1, remarks: [] };
-    expect(await judged(AB, [write], reads(WITH_C, WITH_C))).toEqual({ valid: true, ...count });
-    expect(await judged(AB, [write], reads(WITHOUT_C, WITHOUT_C))).toEqual({
+    expect(await checkReport(AB, [write], reads(WITH_C, WITH_C))).toEqual({
       valid: true,
       ...count,
     });
-    expect(await judged(AB, [write], reads(WITHOUT_C, WITH_C))).toEqual({ valid: true, ...count });
-    expect(await judged(AB, [write], reads(WITH_C, WITHOUT_C))).toEqual({ valid: false, ...count });
+    expect(await checkReport(AB, [write], reads(WITHOUT_C, WITHOUT_C))).toEqual({
+      valid: true,
+      ...count,
+    });
+    expect(await checkReport(AB, [write], reads(WITHOUT_C, WITH_C))).toEqual({
+      valid: true,
+      ...count,
+    });
+    expect(await checkReport(AB, [write], reads(WITH_C, WITHOUT_C))).toEqual({
+      valid: false,
+      ...count,
+    });
   },
 );
 
 test('an etcd read without a response does not affect the verdict', async () => {
   const failed = operation(2, LATER, range(ALL), { Error: 'context deadline exceeded' });
   const endless = operation(2, [70, NEVER], range(ALL), {});
-  expect(await judged(AB, [failed, endless], reads(WITHOUT_C))).toMatchObject({ valid: true });
+  expect(await checkReport(AB, [failed, endless], reads(WITHOUT_C))).toMatchObject({ valid: true });
 });
 
 test('an etcd write marked as persisted must take effect at the reported revision', async () => {
   const persisted = (PersistedRevision: number, end: string | number): Operation =>
     operation(2, [50, end], PUT_C, { Persisted: true, PersistedRevision });
   for (const revision of [0, 4]) {
-    expect(await judged(AB, [persisted(revision, 60)], reads(WITH_C))).toMatchObject({
+    expect(await checkReport(AB, [persisted(revision, 60)], reads(WITH_C))).toMatchObject({
       valid: true,
     });
-    const lost = await judged(AB, [persisted(revision, 60)], reads(WITHOUT_C));
+    const lost = await checkReport(AB, [persisted(revision, 60)], reads(WITHOUT_C));
     expect(lost).toMatchObject({ valid: false });
-    const late = await judged(AB, [persisted(revision, NEVER)], reads(WITHOUT_C));
+    const late = await checkReport(AB, [persisted(revision, NEVER)], reads(WITHOUT_C));
     expect(late).toMatchObject({ valid: true });
   }
-  expect(await judged(AB, [persisted(5, 60)], reads(WITH_C))).toMatchObject({ valid: false });
+  expect(await checkReport(AB, [persisted(5, 60)], reads(WITH_C))).toMatchObject({ valid: false });
   // The older format of etcd 3.5 and 3.6.
   const partial = (Revision: number): Operation =>
     operation(2, LATER, PUT_C, { PartialResponse: true, Revision });
-  expect(await judged(AB, [partial(4)], reads(WITH_C))).toMatchObject({ valid: true });
-  expect(await judged(AB, [partial(3)], reads(WITH_C))).toMatchObject({ valid: false });
+  expect(await checkReport(AB, [partial(4)], reads(WITH_C))).toMatchObject({ valid: true });
+  expect(await checkReport(AB, [partial(3)], reads(WITH_C))).toMatchObject({ valid: false });
 });
 
 test('a read of an old revision must still report the newest revision', async () => {
   const old = (newest: number): Operation =>
-    operation(2, LATER, range(ALL, 2), found(newest, [kv('a', '1', 2)]));
+    operation(2, LATER, range(ALL, 2), rangeResponse(newest, [kv('a', '1', 2)]));
   const remarks = [expect.stringMatching(/revisions .*\(1\)/)];
-  expect(await judged(AB, [old(3)])).toMatchObject({ valid: true, completed: 3, remarks });
-  expect(await judged(AB, [old(2)])).toMatchObject({ valid: false });
-  const newest = operation(2, LATER, range(ALL, 3), found(3, [kv('a', '1', 2)]));
-  expect(await judged(AB, [newest])).toMatchObject({ valid: false, remarks: [] });
+  expect(await checkReport(AB, [old(3)])).toMatchObject({ valid: true, completed: 3, remarks });
+  expect(await checkReport(AB, [old(2)])).toMatchObject({ valid: false });
+  const newest = operation(2, LATER, range(ALL, 3), rangeResponse(3, [kv('a', '1', 2)]));
+  expect(await checkReport(AB, [newest])).toMatchObject({ valid: false, remarks: [] });
 });
 
 test('compactions and defragmentations are skipped and counted in a note', async () => {
@@ -174,43 +217,59 @@ test('compactions and defragmentations are skipped and counted in a note', async
     ),
   ];
   const remarks = [expect.stringMatching(/compactions.*\(2\)/)];
-  expect(await judged(AB, others)).toEqual({ valid: true, completed: 2, crashed: 0, remarks });
+  expect(await checkReport(AB, others)).toEqual({ valid: true, completed: 2, crashed: 0, remarks });
 });
 
 test('an etcd transaction with an unknown operation type is rejected', async () => {
-  const odd = operation(1, [10, 20], txn([{ Type: 'compact-operation' }]), done(2, {}));
-  await expect(judged([odd])).rejects.toThrow('range, put or delete');
+  const odd = operation(1, [10, 20], txn([{ Type: 'compact-operation' }]), txnResponse(2, {}));
+  await expect(checkReport([odd])).rejects.toThrow('range, put or delete');
 });
 
 test('a key is deleted with its lease, even if lease ids are too large for doubles', async () => {
   const [lease, other] = ['7587862072907233289', '7587862072907233290'];
   const numbered = (text: string): string =>
     text.replaceAll(/"LeaseID": "(\d+)"/g, '"LeaseID": $1');
-  const ask = (Type: string, LeaseID: string) => ({ Type, [`L${Type.slice(1)}`]: { LeaseID } });
+  const makeLeaseRequest = (Type: string, LeaseID: string) => ({
+    Type,
+    [`L${Type.slice(1)}`]: { LeaseID },
+  });
   const first = (revoked: string, revision: number): readonly Operation[] =>
     [
-      operation(1, [1, 2], ask('leaseGrant', lease), { Revision: 1, LeaseGrant: { LeaseID: 0 } }),
-      operation(1, [3, 4], ask('leaseGrant', other), { Revision: 1, LeaseGrant: { LeaseID: 0 } }),
-      operation(1, [5, 6], txn([putPart('a', '1', lease)]), done(2, {})),
-      operation(1, [7, 8], ask('leaseRevoke', revoked), { Revision: revision, LeaseRevoke: {} }),
+      operation(1, [1, 2], makeLeaseRequest('leaseGrant', lease), {
+        Revision: 1,
+        LeaseGrant: { LeaseID: 0 },
+      }),
+      operation(1, [3, 4], makeLeaseRequest('leaseGrant', other), {
+        Revision: 1,
+        LeaseGrant: { LeaseID: 0 },
+      }),
+      operation(1, [5, 6], txn([putOp('a', '1', lease)]), txnResponse(2, {})),
+      operation(1, [7, 8], makeLeaseRequest('leaseRevoke', revoked), {
+        Revision: revision,
+        LeaseRevoke: {},
+      }),
     ].map(numbered);
-  expect(await judged(first(lease, 3), reads(found(3, [])))).toMatchObject({ valid: true });
-  const stays = reads(found(2, [kv('a', '1', 2)]));
-  expect(await judged(first(other, 2), stays)).toMatchObject({ valid: true });
-  expect(await judged(first(other, 3), reads(found(3, [])))).toMatchObject({ valid: false });
+  expect(await checkReport(first(lease, 3), reads(rangeResponse(3, [])))).toMatchObject({
+    valid: true,
+  });
+  const stays = reads(rangeResponse(2, [kv('a', '1', 2)]));
+  expect(await checkReport(first(other, 2), stays)).toMatchObject({ valid: true });
+  expect(await checkReport(first(other, 3), reads(rangeResponse(3, [])))).toMatchObject({
+    valid: false,
+  });
 });
 
 test('a long etcd value is matched by its hash', async () => {
-  const put = operation(1, [10, 20], txn([putPart('a', 'x'.repeat(20))]), done(2, {}));
+  const put = operation(1, [10, 20], txn([putOp('a', 'x'.repeat(20))]), txnResponse(2, {}));
   const HASH = 1525680021; // This is the FNV-1a hash of 'x'.repeat(20).
   const seen = (Hash: number): readonly Operation[] =>
-    reads(found(2, [{ Key: 'a', Value: { Hash }, ModRevision: 2, Version: 1 }]));
-  expect(await judged([put], seen(HASH))).toMatchObject({ valid: true });
-  expect(await judged([put], seen(HASH + 1))).toMatchObject({ valid: false });
+    reads(rangeResponse(2, [{ Key: 'a', Value: { Hash }, ModRevision: 2, Version: 1 }]));
+  expect(await checkReport([put], seen(HASH))).toMatchObject({ valid: true });
+  expect(await checkReport([put], seen(HASH + 1))).toMatchObject({ valid: false });
 });
 
 test('a note reports that the etcd store was not empty initially', async () => {
-  const { remarks } = await judged(reads(found(7, [kv('a', '1', 2)])));
+  const { remarks } = await checkReport(reads(rangeResponse(7, [kv('a', '1', 2)])));
   expect(remarks).toEqual([expect.stringContaining('7')]);
 });
 
@@ -223,19 +282,19 @@ test('the checker reads etcd reports in which every operation has the fields of 
     Value: { Value: text, Hash: 0 },
   });
   const writes = [
-    operation(1, [10, 20], txn([put('key/1', 'x')]), { ...done(2, {}), Err: null }),
-    operation(1, [30, 40], txn([put('key/2', 'y')]), { ...done(3, {}), Err: null }),
+    operation(1, [10, 20], txn([put('key/1', 'x')]), { ...txnResponse(2, {}), Err: null }),
+    operation(1, [30, 40], txn([put('key/2', 'y')]), { ...txnResponse(3, {}), Err: null }),
     operation(1, [50, 0], txn([put('key/3', 'z')]), { Err: {} }),
   ];
   const list = (text: string, Count: number): readonly Operation[] => {
     const KVs = [{ Key: 'key/1', Value: { Value: text, Hash: 0 }, ModRevision: 2 }];
-    const asked = txn([{ ...all, Type: 'range', Key: 'key/', WithPrefix: true, Limit: 1 }]);
-    return [operation(2, [60, 70], asked, done(3, { KVs, Count }))];
+    const request = txn([{ ...all, Type: 'range', Key: 'key/', WithPrefix: true, Limit: 1 }]);
+    return [operation(2, [60, 70], request, txnResponse(3, { KVs, Count }))];
   };
   const count = { completed: 3, crashed: 1, remarks: [] };
-  expect(await judged(writes, list('x', 2))).toEqual({ valid: true, ...count });
-  expect(await judged(writes, list('y', 2))).toEqual({ valid: false, ...count });
-  expect(await judged(writes, list('x', 1))).toEqual({ valid: false, ...count });
+  expect(await checkReport(writes, list('x', 2))).toEqual({ valid: true, ...count });
+  expect(await checkReport(writes, list('y', 2))).toEqual({ valid: false, ...count });
+  expect(await checkReport(writes, list('x', 1))).toEqual({ valid: false, ...count });
 });
 
 test('the checker reads the oldest etcd 3.5 report format with nanosecond precision', async () => {

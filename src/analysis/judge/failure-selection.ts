@@ -1,5 +1,5 @@
 import type { KeyVerdict, StaleRead } from '../../../checker/index.ts';
-import { overlapping } from './faults.ts';
+import { findOverlappingFaults } from './faults.ts';
 import type {
   FaultWindow,
   JudgeVerdict,
@@ -12,7 +12,7 @@ export const FAILURES_MAX = 100;
 export const STALE_READS_MAX = 5;
 
 /** An invalid key with one of its stale reads. */
-interface Headline {
+interface StaleReadCandidate {
   readonly failure: ReportedFailure;
   readonly stale: ReportedStaleRead;
 }
@@ -33,8 +33,8 @@ export interface SelectedFailures extends Pick<JudgeVerdict, 'failures' | 'stale
 export class FailureSelection {
   /** The earliest failures, sorted by position in the history. */
   readonly #first: ReportedFailure[] = [];
-  #acrossTheCut: Headline | undefined;
-  #mostStale: Headline | undefined;
+  #acrossPartition: StaleReadCandidate | undefined;
+  #mostStale: StaleReadCandidate | undefined;
   #staleReads = 0;
   #keys = 0;
 
@@ -44,23 +44,23 @@ export class FailureSelection {
   }
 
   /** Only counts an invalid key that the verdict would omit. Returns false if it needs `add`. */
-  countIfLeftOut({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
+  countIfOmitted({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
     const last = this.#first[FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
     if (stuck.operation.id < last || staleReads.length > 0) return false;
     this.#keys++;
     return true;
   }
 
-  /** @param failure - must contain the `reportableStaleReads` of its key */
+  /** @param failure - must contain the `selectStaleReads` of its key */
   add(failure: ReportedFailure): void {
     this.#keys++;
     this.#staleReads += failure.staleReadsTotal;
     const bounded = { ...failure, staleReads: failure.staleReads.slice(0, STALE_READS_MAX) };
     for (const stale of failure.staleReads) {
       const headline = { failure: bounded, stale };
-      this.#mostStale = worse(this.#mostStale, headline);
-      if (isAcrossTheCut(stale, stale.duringFaults))
-        this.#acrossTheCut = worse(this.#acrossTheCut, headline);
+      this.#mostStale = pickStaler(this.#mostStale, headline);
+      if (isAcrossPartition(stale, stale.duringFaults))
+        this.#acrossPartition = pickStaler(this.#acrossPartition, headline);
     }
     const { id } = failure.couldNotPlace;
     const after = this.#first.findIndex((each) => each.couldNotPlace.id > id);
@@ -70,17 +70,17 @@ export class FailureSelection {
 
   /** @param windows - all faults of the history, with their final end times */
   selected(windows: readonly FaultWindow[]): SelectedFailures {
-    const headline = this.#acrossTheCut ?? this.#mostStale;
-    const kept = [...this.#first];
-    if (headline !== undefined && !kept.includes(headline.failure)) {
-      kept.splice(-1, 1, headline.failure);
+    const headline = this.#acrossPartition ?? this.#mostStale;
+    const listed = [...this.#first];
+    if (headline !== undefined && !listed.includes(headline.failure)) {
+      listed.splice(-1, 1, headline.failure);
     }
     return {
       keys: this.#keys,
-      failures: kept.map((failure) => withFaults(failure, windows)),
+      failures: listed.map((failure) => withFaultEndTimes(failure, windows)),
       stale: {
         total: this.#staleReads,
-        worst: headline === undefined ? null : staleWithFaults(headline.stale, windows),
+        worst: headline === undefined ? null : staleWithFaultEndTimes(headline.stale, windows),
       },
     };
   }
@@ -90,19 +90,22 @@ export class FailureSelection {
  * Selects the stale reads of a key that a verdict may list, stalest first: the `STALE_READS_MAX`
  * stalest, and the stalest across a partition. A key may have millions.
  */
-export function reportableStaleReads(
+export function selectStaleReads(
   staleReads: readonly StaleRead[],
   windows: readonly FaultWindow[],
 ): readonly StaleRead[] {
   const sorted = staleReads.toSorted((a, b) => b.staleByNs - a.staleByNs || a.read.id - b.read.id);
   const across = sorted.findIndex((stale) =>
-    isAcrossTheCut(stale, overlapping(windows, { from: stale.read.invoke, to: stale.read.return })),
+    isAcrossPartition(
+      stale,
+      findOverlappingFaults(windows, { from: stale.read.invoke, to: stale.read.return }),
+    ),
   );
   return sorted.filter((_, rank) => rank < STALE_READS_MAX || rank === across);
 }
 
 /** Equally stale reads are ranked by their position, so that the order of `add` does not matter. */
-function worse(a: Headline | undefined, b: Headline): Headline {
+function pickStaler(a: StaleReadCandidate | undefined, b: StaleReadCandidate): StaleReadCandidate {
   if (a === undefined) return b;
   const difference = (b.stale.staleByNs ?? 0) - (a.stale.staleByNs ?? 0);
   return difference > 0 || (difference === 0 && b.stale.read.id < a.stale.read.id) ? b : a;
@@ -112,7 +115,7 @@ function worse(a: Headline | undefined, b: Headline): Headline {
  * Whether a read missed a write across a partition. Only fault start times are used, because a
  * fault may still be active during live checking.
  */
-function isAcrossTheCut(
+function isAcrossPartition(
   { read, overwrittenBy }: StaleRead | ReportedStaleRead,
   duringFaults: readonly FaultWindow[],
 ): boolean {
@@ -127,26 +130,29 @@ function isAcrossTheCut(
   );
 }
 
-function withFaults(failure: ReportedFailure, windows: readonly FaultWindow[]): ReportedFailure {
+function withFaultEndTimes(
+  failure: ReportedFailure,
+  windows: readonly FaultWindow[],
+): ReportedFailure {
   return {
     ...failure,
-    duringFaults: asTheyEnded(failure.duringFaults, windows),
-    staleReads: failure.staleReads.map((stale) => staleWithFaults(stale, windows)),
+    duringFaults: fillFaultEndTimes(failure.duringFaults, windows),
+    staleReads: failure.staleReads.map((stale) => staleWithFaultEndTimes(stale, windows)),
   };
 }
 
-function staleWithFaults(
+function staleWithFaultEndTimes(
   stale: ReportedStaleRead,
   windows: readonly FaultWindow[],
 ): ReportedStaleRead {
-  return { ...stale, duringFaults: asTheyEnded(stale.duringFaults, windows) };
+  return { ...stale, duringFaults: fillFaultEndTimes(stale.duringFaults, windows) };
 }
 
 /**
  * Fills in the end times of faults that were still active when their key was checked. Such a fault
  * ends after all operations on the key, so it still overlaps them.
  */
-function asTheyEnded(
+function fillFaultEndTimes(
   faults: readonly FaultWindow[],
   windows: readonly FaultWindow[],
 ): readonly FaultWindow[] {

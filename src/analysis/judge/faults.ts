@@ -2,7 +2,7 @@ import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import type { FaultWindow } from '../../results/verdict.ts';
 
 /** Computes when each fault was active by pairing the nemesis's `start` and `heal` events. */
-export function faultWindows(nemesis: readonly HistoryEvent[]): readonly FaultWindow[] {
+export function findFaultWindows(nemesis: readonly HistoryEvent[]): readonly FaultWindow[] {
   const windows: FaultWindow[] = [];
   const open = new Map<string, number>();
   for (const event of nemesis) {
@@ -33,7 +33,7 @@ export function faultWindows(nemesis: readonly HistoryEvent[]): readonly FaultWi
 }
 
 /** Returns the faults that were active at some point between two history positions. */
-export function overlapping(
+export function findOverlappingFaults(
   windows: readonly FaultWindow[],
   interval: { readonly from: number; readonly to: number },
 ): readonly FaultWindow[] {

@@ -1,11 +1,11 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
-import { ISOLATION_LEVELS, levelCalled, plainName } from '../../../checker/startup.ts';
+import { ISOLATION_LEVELS, parseLevel, normalizeName } from '../../../checker/startup.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Interpretation } from '../../results/interpretation.ts';
 import type { RunIsolation } from '../../results/run-isolation.ts';
 
-export const STRICT: IsolationLevel = 'strict-serializable';
+export const STRICT_SERIALIZABLE: IsolationLevel = 'strict-serializable';
 
 /** The facts about a run's history, from its configuration or its manifest. */
 export interface RunFacts {
@@ -17,7 +17,7 @@ export interface RunFacts {
 }
 
 /** The model or isolation level that the user selected. */
-export interface Choice<Model = string> {
+export interface CheckSelection<Model = string> {
   /** The name of a built-in model, or the path of a custom one. */
   readonly model?: Model;
   readonly isolation?: IsolationLevel;
@@ -28,24 +28,25 @@ export interface Choice<Model = string> {
 /** The workloads of Elle, Jepsen and Maelstrom whose histories are checked for isolation. */
 const TRANSACTION_WORKLOADS: ReadonlyMap<string, 'lists' | 'registers'> = new Map([
   ...['list-append', 'txn-list-append', 'append'].map(
-    (name) => [plainName(name), 'lists'] as const,
+    (name) => [normalizeName(name), 'lists'] as const,
   ),
   ...['rw-register', 'txn-rw-register', 'wr', 'long-fork', 'write-skew'].map(
-    (name) => [plainName(name), 'registers'] as const,
+    (name) => [normalizeName(name), 'registers'] as const,
   ),
 ]);
 
 /** Parses `--model` and `--isolation`. Throws GONG-E390 (unknown level) or GONG-E392 (conflict). */
-export function choiceOf(flags: {
+export function parseCheckSelection(flags: {
   readonly model?: string | undefined;
   readonly isolation?: string | undefined;
-}): Choice {
+}): CheckSelection {
   const { model } = flags;
-  const level = flags.isolation === undefined ? {} : { isolation: levelNamed(flags.isolation) };
+  const level =
+    flags.isolation === undefined ? {} : { isolation: parseIsolationLevel(flags.isolation) };
   if (model === undefined) return level;
-  const objects = isModulePath(model) ? undefined : TRANSACTION_WORKLOADS.get(plainName(model));
+  const objects = isModulePath(model) ? undefined : TRANSACTION_WORKLOADS.get(normalizeName(model));
   if (objects !== undefined) return { ...level, objects };
-  if (flags.isolation !== undefined) throw notOfTransactions(model);
+  if (flags.isolation !== undefined) throw isolationNotApplicableError(model);
   return { model };
 }
 
@@ -56,10 +57,10 @@ export function choiceOf(flags: {
  * @throws UserError GONG-E392 if an isolation level is requested for a workload without
  *   transactions
  */
-export function interpretRun(run: RunFacts, choice: Choice = {}): Interpretation {
+export function interpretRun(run: RunFacts, choice: CheckSelection = {}): Interpretation {
   const { model, isolationBy } = run;
-  const recorded = run.isolation === undefined ? undefined : levelNamed(run.isolation);
-  const isolation = choice.isolation ?? recorded ?? (choice.objects && STRICT);
+  const recorded = run.isolation === undefined ? undefined : parseIsolationLevel(run.isolation);
+  const isolation = choice.isolation ?? recorded ?? (choice.objects && STRICT_SERIALIZABLE);
   const byModel = {
     type: 'linearizability',
     model,
@@ -67,17 +68,17 @@ export function interpretRun(run: RunFacts, choice: Choice = {}): Interpretation
     isIndependent: false,
   } as const;
   if (isolation === undefined) return byModel;
-  if (isolationBy === undefined) throw notOfTransactions(model);
+  if (isolationBy === undefined) throw isolationNotApplicableError(model);
   // A bank is strictly serializable if and only if it is linearizable, which its model checks
   // fully.
-  if (isolationBy === 'balances' && isolation === STRICT) return byModel;
+  if (isolationBy === 'balances' && isolation === STRICT_SERIALIZABLE) return byModel;
   const objects =
     isolationBy === 'balances' ? 'balances' : model === 'list-append' ? 'lists' : 'registers';
   return { type: 'isolation', isolation, objects, decidedBy: 'run', hasRealTime: true };
 }
 
-function levelNamed(name: string): IsolationLevel {
-  const level = levelCalled(name);
+function parseIsolationLevel(name: string): IsolationLevel {
+  const level = parseLevel(name);
   if (level !== undefined) return level;
   throw new UserError({
     kind: 'usage',
@@ -88,7 +89,7 @@ function levelNamed(name: string): IsolationLevel {
   });
 }
 
-function notOfTransactions(model: string): UserError {
+function isolationNotApplicableError(model: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E392',

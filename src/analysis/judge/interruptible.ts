@@ -1,7 +1,7 @@
 import { createContext, Script } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { type Allowance, ReadingStopped } from './allowance.ts';
+import { type AnalysisBudget, ReadingStopped } from './analysis-budget.ts';
 
 /** The longest timeout that `node:vm` accepts. */
 const TIMEOUT_MS_MAX = 2 ** 32 - 1;
@@ -14,8 +14,8 @@ let runner: { readonly script: Script; readonly context: { work?: () => unknown 
  *
  * @param work - must leave no shared state inconsistent if it is aborted
  */
-export function interruptible<T>(work: () => T, allowance: Allowance): T {
-  allowance.requireMore();
+export function runInterruptibly<T>(work: () => T, allowance: AnalysisBudget): T {
+  allowance.throwIfExhausted();
   runner ??= { script: new Script('work()'), context: createContext({}) };
   const { script, context } = runner;
   context.work = work;

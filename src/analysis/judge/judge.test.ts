@@ -11,7 +11,7 @@ import { judgeFile, type JudgeOptions } from './judge.ts';
 import { FAILURES_MAX } from './failure-selection.ts';
 import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
 
-const KEPT = fileURLToPath(new URL('../../../checker/testdata/', import.meta.url));
+const TESTDATA = fileURLToPath(new URL('../../../checker/testdata/', import.meta.url));
 let directory = '';
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'gong-judge-'));
@@ -35,7 +35,7 @@ async function judge(events: string, options: JudgeOptions = {}): Promise<JudgeV
   return (await judgeFile(await file(events), options)).verdict;
 }
 
-async function errorOf(events: string, options: JudgeOptions = {}): Promise<unknown> {
+async function catchJudgeError(events: string, options: JudgeOptions = {}): Promise<unknown> {
   return judge(events, options).catch((cause: unknown) => cause);
 }
 
@@ -236,7 +236,7 @@ describe('errors in the input', () => {
       'shove',
     ],
   ])('a history with %s is rejected with the file and line', async (_, events, code, what) => {
-    const error = await errorOf(events);
+    const error = await catchJudgeError(events);
     expect(error).toBeInstanceOf(UserError);
     expect(error).toMatchObject({ kind: 'usage', code, message: expect.stringContaining(what) });
     expect(error).toMatchObject({ message: expect.stringContaining('.jsonl:') });
@@ -245,7 +245,7 @@ describe('errors in the input', () => {
   test('the error for functions that no model supports lists the functions of each model', async () => {
     const invoke = (index: number, f: string): string =>
       `{"index":${index},"time":0,"type":"invoke","process":${index},"f":"${f}","value":1}\n`;
-    const foreign = await errorOf(invoke(0, 'read') + invoke(1, 'shove'));
+    const foreign = await catchJudgeError(invoke(0, 'read') + invoke(1, 'shove'));
     expect(foreign).toMatchObject({
       code: 'GONG-E106',
       message: expect.stringMatching(/ shove$/),
@@ -254,13 +254,13 @@ describe('errors in the input', () => {
       ),
       fix: expect.stringContaining('one model'),
     });
-    const mixed = await errorOf(invoke(0, 'read') + invoke(1, 'put'));
+    const mixed = await catchJudgeError(invoke(0, 'read') + invoke(1, 'put'));
     expect(mixed).toMatchObject({
       message: expect.stringMatching(/read, put$/),
       fix: expect.stringContaining('separately'),
     });
     // Choosing a model would not help, so it is not suggested.
-    const named = await errorOf(invoke(0, 'shove'), { model: 'kv' });
+    const named = await catchJudgeError(invoke(0, 'shove'), { model: 'kv' });
     expect(named).toMatchObject({ code: 'GONG-E104' });
     expect(foreign).not.toMatchObject({ fix: expect.stringContaining('--model') });
   });
@@ -268,7 +268,7 @@ describe('errors in the input', () => {
   test('a missing file or an unknown model is rejected', async () => {
     const absent = join(directory, 'absent.jsonl');
     await expect(judgeFile(absent)).rejects.toMatchObject({ code: 'GONG-E101' });
-    expect(await errorOf(good, { model: 'regster' })).toMatchObject({
+    expect(await catchJudgeError(good, { model: 'regster' })).toMatchObject({
       code: 'GONG-E105',
       why: expect.stringContaining('register, cas-register, kv'),
     });
@@ -350,7 +350,7 @@ describe('incomplete checks', () => {
 
 test('the model is inferred from the functions in the history', async () => {
   const guesses = ['register-valid', 'cas-register-valid', 'kv-valid'].map(async (name) => {
-    const { verdict } = await judgeFile(`${KEPT}${name}.jsonl`);
+    const { verdict } = await judgeFile(`${TESTDATA}${name}.jsonl`);
     return verdict.model;
   });
   expect(await Promise.all(guesses)).toEqual(['register', 'cas-register', 'kv']);

@@ -14,27 +14,27 @@ import {
   type SetElements,
 } from '../../../checker/linearizability.ts';
 import {
-  type FirstStates,
+  type InitialStates,
   readHistory,
   type ReadHistoryOptions,
-  type Reading,
+  type HistoryReadSettings,
 } from '../histories/read.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './allowance.ts';
-import { beginHistory, type BegunHistory } from './beginnings.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
+import { applyInitialStates, type InitializedHistory } from './initial-states.ts';
 import {
-  blamed,
+  wrapModelFault,
   guessModel,
   lineOf,
   type ModelledHistory,
-  modelOf,
-  withModel,
+  resolveModel,
+  bindModel,
 } from './choose-model.ts';
-import { decideAll, type JudgeProgress, type Sharing } from './decide-all.ts';
-import { faultWindows } from './faults.ts';
-import { completionsOf } from './part.ts';
-import { secondLook } from './second-look.ts';
-import { Tally } from './tally.ts';
+import { decideAll, type JudgeProgress, type WorkerOptions } from './decide-all.ts';
+import { findFaultWindows } from './faults.ts';
+import { countCompletions } from './key-partition.ts';
+import { findHints } from './hints.ts';
+import { VerdictBuilder } from './verdict-builder.ts';
 
 export interface JudgeOptions {
   /** A model or its name. By default it is inferred from the functions in the history. */
@@ -50,9 +50,9 @@ export interface JudgeOptions {
   /** The time for minimizing each counterexample. Defaults to the remaining budget. */
   readonly explainNs?: number | undefined;
   /** The number of worker threads and when to start them. Default: one per additional core. */
-  readonly threads?: Partial<Omit<Sharing, 'history'>> | undefined;
+  readonly threads?: Partial<Omit<WorkerOptions, 'history'>> | undefined;
   /** How to read the file. By default its format is detected. */
-  readonly reading?: Reading | undefined;
+  readonly reading?: HistoryReadSettings | undefined;
   /** On abort, the keys that are still unchecked become `unknown`. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -93,9 +93,9 @@ export interface Judgement {
 export async function judgeFile(path: string, options: JudgeOptions = {}): Promise<Judgement> {
   const now = options.now ?? monotonicNs;
   const begin = now();
-  const model = options.model === undefined ? undefined : modelOf(options.model);
+  const model = options.model === undefined ? undefined : resolveModel(options.model);
   const history = await readHistory(path, options);
-  const modelled = withModel(path, history, { model, firstStates: options.reading?.firstStates });
+  const modelled = bindModel(path, history, { model, firstStates: options.reading?.firstStates });
   return judgeModelled(modelled, { ...options, now, readNs: now() - begin });
 }
 
@@ -111,11 +111,11 @@ export async function judgeModelled(
   options: ModelledOptions,
 ): Promise<Judgement> {
   const judgement = await judgeHistory(modelled, options).catch((cause: unknown) => {
-    throw blamed(cause, modelled);
+    throw wrapModelFault(cause, modelled);
   });
   if (modelled.recorded === undefined) return judgement;
   const { size: operations, return: returns } = modelled.recorded.columns;
-  const completed = completionsOf(returns);
+  const completed = countCompletions(returns);
   const counts = { operations, completed, crashed: operations - completed };
   return { ...judgement, verdict: { ...judgement.verdict, ...counts, isRearranged: true } };
 }
@@ -132,15 +132,16 @@ async function judgeHistory(
     ? { threads: availableParallelism() - 1, ...options.threads }
     : { threads: 0 };
   const isGuessRepeatable = isGuessed && isBuiltIn && recorded === undefined;
-  const guess = (its: Columns, states: FirstStates | undefined): Model =>
+  const guess = (its: Columns, states: InitialStates | undefined): Model =>
     guessModel(name, { columns: its }, states);
   const begin = now();
   const grouped = groupByKey(columns);
   const { memoryBytesMax = MEMORY_BYTES_MAX, reading: { firstStates } = {} } = options;
-  const prepare = (): BegunHistory => beginHistory(grouped, model, firstStates, memoryBytesMax);
+  const prepare = (): InitializedHistory =>
+    applyInitialStates(grouped, model, firstStates, memoryBytesMax);
   const isSlow = firstStates !== undefined && columns.size > GUARDED_OPERATIONS_MIN;
-  const begun = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
-  const proved = await decideAll(begun.parts, model, {
+  const initialized = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
+  const proved = await decideAll(initialized.parts, model, {
     now,
     deadlineNs: begin + (options.budgetNs ?? BUDGET_NS),
     memoryBytesMax,
@@ -149,20 +150,20 @@ async function judgeHistory(
     engine: options.engine,
     isVerified: options.isVerified,
     explainNs: options.explainNs,
-    sharing: { ...threads, history: begun.grouped },
+    sharing: { ...threads, history: initialized.grouped },
   });
   const witnesses = new Map<string | undefined, Int32Array>();
-  const windows = faultWindows(history.nemesis);
-  const tally = new Tally(model, lineOf(history));
+  const windows = findFaultWindows(history.nemesis);
+  const tally = new VerdictBuilder(model, lineOf(history));
   const failed = new Set<string | undefined>();
-  for (const { part, proved: its } of begun.choose(proved)) {
+  for (const { part, proved: its } of initialized.choose(proved)) {
     if (its.verdict.valid === false) failed.add(part.key);
     const isProved = tally.add(its, part, windows);
     if (isProved && its.verdict.valid === true) witnesses.set(part.key, its.verdict.witness);
   }
   const counts = {
     operations: columns.size,
-    completed: completionsOf(columns.return),
+    completed: countCompletions(columns.return),
     failed: history.failed,
     torn: history.isTorn,
     isWhole: history.isWhole,
@@ -178,7 +179,7 @@ async function judgeHistory(
   const hints =
     options.isHinting === false || !isClear
       ? []
-      : await secondLook({
+      : await findHints({
           columns,
           model,
           guess: isGuessed ? (isGuessRepeatable ? guess : () => model) : undefined,
@@ -191,15 +192,18 @@ async function judgeHistory(
           signal: options.signal,
         });
   const ofTotal = firstStates === undefined ? describeInferredTotal(columns, model) : undefined;
-  const told = ofTotal === undefined ? [] : [ofTotal];
-  const remarks = [...history.remarks, ...begun.remarks, ...told, ...hints];
+  const totalNotes = ofTotal === undefined ? [] : [ofTotal];
+  const remarks = [...history.remarks, ...initialized.remarks, ...totalNotes, ...hints];
   // With several candidate initial states, an object's initial elements are unknown.
-  const isKnown = begun.parts.length === begun.objects;
-  const elements = isKnown ? elementsOf(begun.grouped, model) : {};
+  const isKnown = initialized.parts.length === initialized.objects;
+  const elements = isKnown ? accountElements(initialized.grouped, model) : {};
   return { witnesses, verdict, isWhole, remarks, ...elements };
 }
 
-function elementsOf(grouped: GroupedColumns, { structure }: Model): Pick<Judgement, 'elements'> {
+function accountElements(
+  grouped: GroupedColumns,
+  { structure }: Model,
+): Pick<Judgement, 'elements'> {
   if (structure === 'queue' || structure === 'bag') return { elements: queueElements(grouped) };
   return structure === 'set' ? { elements: setElements(grouped) } : {};
 }

@@ -1,6 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
-import type { Part } from './part.ts';
-import type { Proved } from './prove.ts';
+import type { KeyPartition } from './key-partition.ts';
+import type { KeyResult } from './prove.ts';
 
 /** The operations on one key, buffered until the key has been checked. */
 export class KeyHistory {
@@ -8,20 +8,20 @@ export class KeyHistory {
   /** The operations in invocation order; undefined for pending and failed operations. */
   readonly #slots: (Operation | undefined)[] = [];
   readonly #refused: Operation[] = [];
-  #underWay = 0;
+  #pending = 0;
   /** Whether an operation has completed since the key was last checked. */
-  hasNews: boolean = false;
+  hasNewCompletions: boolean = false;
   /** The earliest time at which the unfinished key is checked again. */
-  restsUntilNs: number = 0;
+  nextCheckNs: number = 0;
   /** A previously found violation, with the operations that prove it. */
-  known: { readonly proved: Proved; readonly part: Part } | undefined;
+  known: { readonly proved: KeyResult; readonly part: KeyPartition } | undefined;
 
   constructor(key: string | undefined) {
     this.key = key;
   }
 
-  get underWay(): number {
-    return this.#underWay;
+  get pending(): number {
+    return this.#pending;
   }
 
   get invocations(): number {
@@ -30,7 +30,7 @@ export class KeyHistory {
 
   /** Records an invocation and returns its slot. */
   begin(): number {
-    this.#underWay++;
+    this.#pending++;
     return this.#slots.push(undefined) - 1;
   }
 
@@ -40,9 +40,9 @@ export class KeyHistory {
    */
   end(slot: number, operation: Operation | undefined, refused?: Operation): void {
     if (refused !== undefined) this.#refused.push(refused);
-    this.#underWay--;
+    this.#pending--;
     this.#slots[slot] = operation;
-    this.hasNews = true;
+    this.hasNewCompletions = true;
   }
 
   /** The failed operations whose effect another operation might have observed. */
@@ -50,9 +50,9 @@ export class KeyHistory {
     return this.#refused;
   }
 
-  /** @param underWay - stand-ins for pending operations, by slot; those without one are omitted */
-  operations(underWay?: ReadonlyMap<number, Operation>): readonly Operation[] {
-    const all = this.#slots.map((operation, slot) => operation ?? underWay?.get(slot));
+  /** @param pending - stand-ins for pending operations, by slot; those without one are omitted */
+  operations(pending?: ReadonlyMap<number, Operation>): readonly Operation[] {
+    const all = this.#slots.map((operation, slot) => operation ?? pending?.get(slot));
     return all.filter((operation) => operation !== undefined);
   }
 }

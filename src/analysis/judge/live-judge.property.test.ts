@@ -9,16 +9,16 @@ import { generateHistory, type GenerateOptions } from '../../../checker/testing/
 import { defined } from '../../lib/assert.ts';
 import { judgeFile } from './judge.ts';
 import { LiveJudge, type LiveLimits, type Violation } from './live-judge.ts';
-import { untimed } from './testing/untimed.ts';
+import { stripDurations } from './testing/untimed.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const KEPT = fileURLToPath(new URL('../../../checker/testdata/', import.meta.url));
+const TESTDATA = fileURLToPath(new URL('../../../checker/testdata/', import.meta.url));
 const directory = mkdtempSync(join(tmpdir(), 'gong-live-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const FOR_EVER = { budgetNs: 1e15, memoryBytesMax: 2 ** 30, now: () => performance.now() * 1e6 };
+const UNLIMITED = { budgetNs: 1e15, memoryBytesMax: 2 ** 30, now: () => performance.now() * 1e6 };
 
-interface Feeding {
+interface FeedOptions {
   readonly model: string;
   /** The sizes of the chunks in which the file arrives, used cyclically. */
   readonly chunks: readonly number[];
@@ -31,19 +31,19 @@ interface Feeding {
   readonly keyNs?: number;
 }
 
-interface Judged {
+interface LiveResult {
   readonly verdict: JudgeVerdict;
   readonly decidedBefore: number;
   readonly violations: readonly Violation[];
 }
 
 /** Feeds a history to the live judge chunk by chunk, as a run would write it. */
-async function judgeLive(text: string, feeding: Feeding): Promise<Judged> {
+async function judgeLive(text: string, feeding: FeedOptions): Promise<LiveResult> {
   const { model, chunks, delay, isWatching = false, limits = {}, keyNs = 1e15 } = feeding;
   const violations: Violation[] = [];
   const judge = new LiveJudge({
     model: defined(MODELS.get(model), 'a model'),
-    now: FOR_EVER.now,
+    now: UNLIMITED.now,
     limits,
     isWatching,
     onViolation: (violation) => void violations.push(violation),
@@ -61,7 +61,7 @@ async function judgeLive(text: string, feeding: Feeding): Promise<Judged> {
     const chunk = bytes.subarray(offset, offset + size);
     offset += size;
     // A key may be reported as finished before or after its last line was read.
-    const tell = (): void => {
+    const reportFinishedKeys = (): void => {
       for (const [key, line] of ends) {
         if (line > written) continue;
         judge.finished(key, line);
@@ -70,18 +70,18 @@ async function judgeLive(text: string, feeding: Feeding): Promise<Judged> {
     };
     if (i % 2 === 0) {
       written += chunk.toString('latin1').split('\n').length - 1;
-      tell();
+      reportFinishedKeys();
       judge.push(chunk);
     } else {
       judge.push(chunk);
       written += chunk.toString('latin1').split('\n').length - 1;
-      tell();
+      reportFinishedKeys();
     }
     for (const _ of judge.decideFinished(keyNs));
     if (isWatching) for (const _ of judge.decideUnfinished());
   }
   const decidedBefore = judge.counts.keysDecided;
-  const verdict = await judge.finish(FOR_EVER);
+  const verdict = await judge.finish(UNLIMITED);
   return { verdict, decidedBefore, violations };
 }
 
@@ -89,7 +89,7 @@ let files = 0;
 async function judgeWhole(text: string, model: string): Promise<JudgeVerdict> {
   const path = join(directory, `${files++}.jsonl`);
   writeFileSync(path, text);
-  const { verdict } = await judgeFile(path, { model, budgetNs: FOR_EVER.budgetNs });
+  const { verdict } = await judgeFile(path, { model, budgetNs: UNLIMITED.budgetNs });
   rmSync(path);
   return verdict;
 }
@@ -129,8 +129,8 @@ const history = fc
   .map(({ torn, marks, values, plant, ...rest }) => {
     const options: GenerateOptions = { ...rest, ...values, ...plant };
     const events = generateHistory(options);
-    const places = marks.map((mark) => Math.floor(mark * events.length));
-    const text = withFaults(events, places).map(writeJsonlLine).join('');
+    const positions = marks.map((mark) => Math.floor(mark * events.length));
+    const text = withFaults(events, positions).map(writeJsonlLine).join('');
     return { model: options.model, text: text.slice(0, text.length - torn) };
   });
 
@@ -149,7 +149,7 @@ test('live checking gives the verdict of judgeFile for any chunking or truncatio
       const live = await judgeLive(text, { model, chunks, delay, isWatching });
       decidedBefore += live.decidedBefore;
       const whole = await judgeWhole(text, model);
-      expect(untimed(live.verdict)).toEqual(untimed(whole));
+      expect(stripDurations(live.verdict)).toEqual(stripDurations(whole));
       expect(live.violations.length === 0 || whole.valid === false).toBe(true);
     }),
     { numRuns: 150 },
@@ -167,12 +167,12 @@ describe.each([
   'kv-stale-read',
   'kv-cas-stale-read',
 ])('the stored history %s', (name) => {
-  const text = readFileSync(`${KEPT}${name}.jsonl`, 'utf8');
+  const text = readFileSync(`${TESTDATA}${name}.jsonl`, 'utf8');
   const model = name.startsWith('cas') ? 'cas-register' : name.startsWith('kv') ? 'kv' : 'register';
 
   test('live checking gives the same verdict as judgeFile', async () => {
     const live = await judgeLive(text, { model, chunks: [100, 1], delay: () => 0 });
-    expect(untimed(live.verdict)).toEqual(untimed(await judgeWhole(text, model)));
+    expect(stripDurations(live.verdict)).toEqual(stripDurations(await judgeWhole(text, model)));
   });
 
   test('live checking reports any violation immediately, even if no key is finished', async () => {
@@ -209,7 +209,9 @@ describe('limits of the live judge', () => {
     const limits = { keyMemoryBytes: 1 };
     const live = await judgeLive(long, { ...feed, limits });
     expect(live.decidedBefore).toBe(0);
-    expect(untimed(live.verdict)).toEqual(untimed(await judgeWhole(long, options.model)));
+    expect(stripDurations(live.verdict)).toEqual(
+      stripDurations(await judgeWhole(long, options.model)),
+    );
     expect(live.verdict.keys.valid).toBe(4);
   });
 
@@ -235,7 +237,7 @@ describe('limits of the live judge', () => {
     const lines = long.split('\n');
     const judge = new LiveJudge({
       model: defined(MODELS.get(options.model), ''),
-      now: FOR_EVER.now,
+      now: UNLIMITED.now,
     });
     const bytes = (from: number, to: number): Buffer =>
       Buffer.from(

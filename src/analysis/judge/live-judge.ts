@@ -9,12 +9,12 @@ import {
 import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { decideAll } from './decide-all.ts';
-import { faultWindows } from './faults.ts';
+import { findFaultWindows } from './faults.ts';
 import { KeyHistory } from './key-history.ts';
-import { partOfOperations, type Part } from './part.ts';
-import { EXPLAIN_NS, isUnsettled, prove, settled, type Proved } from './prove.ts';
-import { Tally } from './tally.ts';
-import { ownLine, reportFailure } from './verdict.ts';
+import { makePartition, type KeyPartition } from './key-partition.ts';
+import { EXPLAIN_NS, needsMoreTime, prove, mergeAttempts, type KeyResult } from './prove.ts';
+import { VerdictBuilder } from './verdict-builder.ts';
+import { oneEventPerLine, reportFailure } from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
 
 export interface LiveJudgeOptions {
@@ -79,7 +79,7 @@ export interface FinishOptions {
 }
 
 /** The number of checked keys remembered in order to detect operations on a finished key. */
-const DECIDED_REMEMBERED = 100_000;
+const REMEMBERED_KEYS_MAX = 100_000;
 
 /**
  * Checks a history while it is being written, and reaches the same verdict as `judgeFile`. Finished
@@ -93,7 +93,7 @@ export class LiveJudge {
   readonly #limits: LiveLimits;
   readonly #reader = new JsonlReader();
   readonly #matching: Matching<{ readonly history: KeyHistory; readonly slot: number }>;
-  readonly #tally: Tally;
+  readonly #tally: VerdictBuilder;
   /** The undecided keys, in the order of their first invocations. */
   readonly #open = new Map<string | undefined, KeyHistory>();
   /** Maps each finished but unchecked key to the line from which it has no more invocations. */
@@ -107,12 +107,12 @@ export class LiveJudge {
   #held = 0;
   #workedNs = 0;
   #timeNs = 0;
-  #isViolationTold = false;
+  #isViolationReported = false;
 
   constructor(options: LiveJudgeOptions) {
     this.#options = options;
     this.#limits = { ...LIVE_LIMITS, ...options.limits };
-    this.#tally = new Tally(options.model);
+    this.#tally = new VerdictBuilder(options.model);
     this.#matching = new Matching({
       began: (invoke) => this.#begin(invoke),
       ended: ({ history, slot }, operation, refused) => {
@@ -152,14 +152,14 @@ export class LiveJudge {
     for (const [key, line] of this.#finishing) {
       if (this.#matching.events < line) continue;
       const history = this.#open.get(key);
-      if (history !== undefined && history.underWay > 0) continue;
+      if (history !== undefined && history.pending > 0) continue;
       this.#finishing.delete(key);
       if (history === undefined) continue;
-      const part = partOfOperations(history.operations(), history.refused);
+      const part = makePartition(history.operations(), history.refused);
       const proved = yield* this.#decide(part, keyNs);
-      if (proved.verdict.valid === false) this.#found(proved, history, part);
+      if (proved.verdict.valid === false) this.#recordViolation(proved, history, part);
       // Undecided keys are retried at the end if there is enough memory to keep them.
-      const isForTheEnd = proved.verdict.valid === 'unknown' || isUnsettled(proved);
+      const isForTheEnd = proved.verdict.valid === 'unknown' || needsMoreTime(proved);
       if (isForTheEnd && this.#held <= this.#limits.operationsHeld / 2) continue;
       this.#settleBest(history, proved, part);
     }
@@ -173,13 +173,14 @@ export class LiveJudge {
     const { now, isWatching = false } = this.#options;
     if (!isWatching) return;
     for (const history of this.#open.values()) {
-      if (!history.hasNews || now() < history.restsUntilNs || history.known !== undefined) continue;
-      const part = partOfOperations(this.#asItStands(history), history.refused);
+      if (!history.hasNewCompletions || now() < history.nextCheckNs || history.known !== undefined)
+        continue;
+      const part = makePartition(this.#snapshotOperations(history), history.refused);
       const begin = now();
-      history.hasNews = false;
+      history.hasNewCompletions = false;
       const proved = yield* this.#decide(part, this.#limits.prefixNs);
-      history.restsUntilNs = now() + this.#limits.prefixRest * (now() - begin);
-      if (proved.verdict.valid === false) this.#found(proved, history, part);
+      history.nextCheckNs = now() + this.#limits.prefixRest * (now() - begin);
+      if (proved.verdict.valid === false) this.#recordViolation(proved, history, part);
     }
   }
 
@@ -199,7 +200,7 @@ export class LiveJudge {
     const open = [...this.#open.values()]
       .map((history) => ({
         history,
-        part: partOfOperations(history.operations(), history.refused),
+        part: makePartition(history.operations(), history.refused),
       }))
       .filter(({ part }) => part.operations > 0);
     await setImmediate();
@@ -263,7 +264,7 @@ export class LiveJudge {
     else this.#crashed++;
   }
 
-  *#decide(part: Part, limitNs: number): Generator<void, Proved> {
+  *#decide(part: KeyPartition, limitNs: number): Generator<void, KeyResult> {
     const { now, model } = this.#options;
     const begin = now();
     const memoryBytesMax = this.#limits.keyMemoryBytes;
@@ -279,7 +280,7 @@ export class LiveJudge {
     return step.value;
   }
 
-  #asItStands(history: KeyHistory): readonly Operation[] {
+  #snapshotOperations(history: KeyHistory): readonly Operation[] {
     const underWay = new Map<number, Operation>();
     for (const { handle, operation } of this.#matching.pending()) {
       if (handle.history === history) underWay.set(handle.slot, operation);
@@ -288,39 +289,39 @@ export class LiveJudge {
   }
 
   /** Stores a key's violation, and reports it immediately if it is the history's first. */
-  #found(proved: Proved, history: KeyHistory, part: Part): void {
+  #recordViolation(proved: KeyResult, history: KeyHistory, part: KeyPartition): void {
     const { verdict } = proved;
     assert(verdict.valid === false, 'a violation was found');
     history.known = { proved, part };
-    if (this.#isViolationTold) return;
-    this.#isViolationTold = true;
+    if (this.#isViolationReported) return;
+    this.#isViolationReported = true;
     const { key = null, sentence, stuck } = verdict;
     const { onViolation, model } = this.#options;
     const failure = reportFailure(
       verdict,
       part.table(),
-      { model, lineOf: ownLine },
+      { model, lineOf: oneEventPerLine },
       this.#faults(),
     );
     onViolation?.({ key, sentence, time: stuck.operation.returnTime }, failure);
   }
 
   /** Records the final verdict of a key. An earlier violation overrides the latest result. */
-  #settleBest(history: KeyHistory, after: Proved, part: Part): void {
+  #settleBest(history: KeyHistory, after: KeyResult, part: KeyPartition): void {
     const { known } = history;
-    const best = settled(known?.proved, after);
+    const best = mergeAttempts(known?.proved, after);
     assert(known === undefined || best.verdict.valid === false, 'a violation is never retracted');
     this.#settle(history, best, best.verdict === known?.proved.verdict ? known.part : part);
   }
 
-  #settle(history: KeyHistory, proved: Proved, part: Part): void {
+  #settle(history: KeyHistory, proved: KeyResult, part: KeyPartition): void {
     const { key } = history;
     if (part.operations > 0) this.#tally.add(proved, part, this.#faults());
     this.#held -= history.invocations;
     this.#open.delete(key);
     if (key === undefined) return;
     this.#decided.add(key);
-    if (this.#decided.size <= DECIDED_REMEMBERED) return;
+    if (this.#decided.size <= REMEMBERED_KEYS_MAX) return;
     for (const oldest of this.#decided) {
       this.#decided.delete(oldest);
       return;
@@ -328,6 +329,6 @@ export class LiveJudge {
   }
 
   #faults(): readonly FaultWindow[] {
-    return (this.#windows ??= faultWindows(this.#nemesis));
+    return (this.#windows ??= findFaultWindows(this.#nemesis));
   }
 }

@@ -1,9 +1,9 @@
 import type { LiveCounts, Violation } from './live-judge.ts';
 import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
-import type { Conversation } from '../../lib/threads/thread.ts';
+import type { ThreadProtocol } from '../../lib/threads/thread.ts';
 
 /** The protocol of the live checking thread, which responds after the `end` notice. */
-export interface LiveThread extends Conversation {
+export interface LiveThread extends ThreadProtocol {
   readonly data: {
     /** The path of `history.jsonl`, which may not exist yet. */
     readonly path: string;

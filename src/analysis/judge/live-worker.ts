@@ -6,8 +6,8 @@ import { assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { Host } from '../../lib/threads/host.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { monotonicNs as now } from './allowance.ts';
-import { modelNamed } from './choose-model.ts';
+import { monotonicNs as now } from './analysis-budget.ts';
+import { findModel } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './live-messages.ts';
 
@@ -15,13 +15,13 @@ const CHUNK_BYTES = 256 * 1024;
 /** The interval for polling the file for new data. */
 const POLL_MS = 100;
 /** The interval for checking unfinished keys. */
-const LOOK_NS = SECOND;
+const UNFINISHED_CHECK_INTERVAL_NS = SECOND;
 /** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
 const KEY_NS = SECOND;
 const KEY_NS_BEHIND = 50 * MILLISECOND;
-const COUNTS_NS = 500 * MILLISECOND;
+const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
 /** The interval for yielding to the event loop, which bounds the delay of messages. */
-const TURN_NS = 20 * MILLISECOND;
+const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 /**
  * The checker runs at a lower priority so that it does not slow down the clients and the store. It
  * needs a seventh of a core to keep up with 30,000 requests per second, and at this nice value it
@@ -37,13 +37,13 @@ const woken = { end: undefined as Extract<LiveThread['notice'], { type: 'end' }>
 let wake = new AbortController();
 
 const judge = new LiveJudge({
-  model: modelNamed(model),
+  model: findModel(model),
   now,
   isWatching,
   onViolation: (violation, failure) => host.report({ type: 'violation', violation, failure }),
 });
 
-function take(notice: LiveThread['notice']): void {
+function handleNotice(notice: LiveThread['notice']): void {
   switch (notice.type) {
     case 'finished':
       judge.finished(notice.key, notice.line);
@@ -61,7 +61,7 @@ function take(notice: LiveThread['notice']): void {
 }
 
 /** Lowers this thread's priority. Works only on Linux, where `setPriority` accepts a thread id. */
-function yieldToOthers(): void {
+function lowerThreadPriority(): void {
   try {
     const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
     setPriority(thread, Math.min(NICE_MAX, getPriority() + NICE));
@@ -79,26 +79,26 @@ async function pause(): Promise<void> {
 
 /** Runs the work in slices, handling messages and reporting progress in between. */
 async function drain(work: Generator<void, void>): Promise<void> {
-  let turnEnds = now() + TURN_NS;
+  let turnEnds = now() + YIELD_INTERVAL_NS;
   for (const _ of work) {
     if (interruption.signal.aborted) return;
     if (now() < turnEnds) continue;
-    sayCounts();
+    reportCounts();
     await setImmediate();
-    turnEnds = now() + TURN_NS;
+    turnEnds = now() + YIELD_INTERVAL_NS;
   }
 }
 
 const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
 
 /** Reads the next chunk of the file. Returns true if more data may be available. */
-function readOn(file: number): boolean {
+function readNextChunk(file: number): boolean {
   const length = readSync(file, buffer, 0, CHUNK_BYTES, null);
   judge.push(buffer.subarray(0, length));
   return length === CHUNK_BYTES;
 }
 
-async function opened(): Promise<number> {
+async function waitForFile(): Promise<number> {
   for (;;) {
     try {
       return openSync(path, 'r');
@@ -111,22 +111,22 @@ async function opened(): Promise<number> {
 
 let countsAt = 0;
 
-function sayCounts(): void {
+function reportCounts(): void {
   if (now() < countsAt) return;
   host.report({ type: 'counts', counts: judge.counts });
-  countsAt = now() + COUNTS_NS;
+  countsAt = now() + PROGRESS_INTERVAL_NS;
 }
 
 async function watch(file: number): Promise<void> {
-  let lookAt = 0;
+  let nextCheckNs = 0;
   while (woken.end === undefined) {
-    const isBehind = readOn(file);
+    const isBehind = readNextChunk(file);
     await drain(judge.decideFinished(isBehind ? KEY_NS_BEHIND : KEY_NS));
-    if (isWatching && now() >= lookAt) {
+    if (isWatching && now() >= nextCheckNs) {
       await drain(judge.decideUnfinished());
-      lookAt = now() + LOOK_NS;
+      nextCheckNs = now() + UNFINISHED_CHECK_INTERVAL_NS;
     }
-    sayCounts();
+    reportCounts();
     if (isBehind) await setImmediate();
     else await pause();
   }
@@ -138,12 +138,12 @@ async function end(file: number): Promise<JudgeVerdict> {
   let leftNs = budgetNs;
   let isWhole = false;
   while (!signal.aborted) {
-    isWhole = !readOn(file);
+    isWhole = !readNextChunk(file);
     if (isWhole) break;
     const begin = now();
     await drain(judge.decideFinished(KEY_NS_BEHIND));
     leftNs -= now() - begin;
-    sayCounts();
+    reportCounts();
     await setImmediate();
   }
   const options = { budgetNs: Math.max(0, leftNs), memoryBytesMax, now, signal, isWhole };
@@ -151,10 +151,10 @@ async function end(file: number): Promise<JudgeVerdict> {
 }
 
 host.serve(async () => {
-  yieldToOthers();
-  const file = await opened();
+  lowerThreadPriority();
+  const file = await waitForFile();
   await watch(file);
   const verdict = await end(file);
   closeSync(file);
   return verdict;
-}, take);
+}, handleNotice);

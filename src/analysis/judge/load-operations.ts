@@ -1,19 +1,19 @@
 import type { EngineName, Model } from '../../../checker/index.ts';
-import type { Reading } from '../histories/read.ts';
+import type { HistoryReadSettings } from '../histories/read.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { ModelInterpretation } from '../../results/interpretation.ts';
 import type { ModelChoice, ModelledHistory } from './choose-model.ts';
-import type { Choice } from './interpretation.ts';
-import type { Logs } from './logs.ts';
+import type { CheckSelection } from './interpretation.ts';
+import type { HistoryFiles } from './history-files.ts';
 
 /** The options for loading a history, from the user or from the run that recorded it. */
 export interface LoadRequest {
   /** The name of the history in messages. */
   readonly name: string;
-  readonly choice: Choice<string | Model>;
+  readonly choice: CheckSelection<string | Model>;
   /** True if a Gong run recorded the history, so that its shape is known. */
-  readonly isOfRun: boolean;
-  readonly reading: Reading;
+  readonly isFromRun: boolean;
+  readonly reading: HistoryReadSettings;
   /** Applies only to linearizability checks. */
   readonly engine?: EngineName | undefined;
 }
@@ -23,46 +23,49 @@ export interface LoadedOperations {
   readonly type: 'operations';
   readonly interpretation: ModelInterpretation;
   /** The read options that reproduce these operations. */
-  readonly reading: Reading;
+  readonly reading: HistoryReadSettings;
   readonly modelled: ModelledHistory;
   /** Returns the history with each operation widened by a clock error of `slackNs`. */
   withSlack(slackNs: number): ModelledHistory;
 }
 
 /** Returns the reader options. The shape is not inferred for a custom model or a Gong run. */
-export function readingFor({ choice, isOfRun, reading }: LoadRequest, model?: Model): Reading {
+export function makeReadOptions(
+  { choice, isFromRun, reading }: LoadRequest,
+  model?: Model,
+): HistoryReadSettings {
   // Custom models may check the response to a write. Built-in models do not.
   if (typeof choice.model === 'object') return { ...reading, isAnswerApart: true };
-  if (isOfRun) return reading;
+  if (isFromRun) return reading;
   const mayBeTransactional = model?.functions.includes('txn') ?? true;
   return { isIndependent: 'auto', isTransactional: mayBeTransactional && 'auto', ...reading };
 }
 
 /** Reads a history for a linearizability check. Throws like `loadHistory`. */
 export async function loadForModel(
-  logs: Logs,
-  { name, isOfRun }: LoadRequest,
-  reading: Reading,
+  logs: HistoryFiles,
+  { name, isFromRun }: LoadRequest,
+  reading: HistoryReadSettings,
   choice: Omit<ModelChoice, 'firstStates'> = {},
 ): Promise<LoadedOperations> {
-  const { withModel } = await import('./choose-model.ts');
+  const { bindModel } = await import('./choose-model.ts');
   const merged = await logs.read(reading);
-  if (merged.shape?.hasCompletionsOnly === true) throw noRealTime(name, 'linearizability');
+  if (merged.shape?.hasCompletionsOnly === true) throw noRealTimeError(name, 'linearizability');
   const withSlack = (slackNs: number): ModelledHistory =>
     logs.guard(() =>
-      withModel(name, merged.ordered(slackNs), { ...choice, firstStates: reading.firstStates }),
+      bindModel(name, merged.ordered(slackNs), { ...choice, firstStates: reading.firstStates }),
     );
   const modelled = withSlack(0);
   const interpretation = {
     type: 'linearizability',
     model: modelled.model.name,
     isIndependent: merged.shape?.isIndependent ?? false,
-    decidedBy: choice.model === undefined ? 'shape' : isOfRun ? 'run' : 'user',
+    decidedBy: choice.model === undefined ? 'shape' : isFromRun ? 'run' : 'user',
   } as const;
   return { type: 'operations', interpretation, reading: merged.reading, modelled, withSlack };
 }
 
-export function noRealTime(name: string, property: string): UserError {
+export function noRealTimeError(name: string, property: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E391',

@@ -3,9 +3,9 @@ import {
   type LoadedOperations,
   loadForModel,
   type LoadRequest,
-  readingFor,
+  makeReadOptions,
 } from './load-operations.ts';
-import type { Logs } from './logs.ts';
+import type { HistoryFiles } from './history-files.ts';
 
 /**
  * Reads a history and classifies it as operations or transactions, without checking it.
@@ -13,7 +13,7 @@ import type { Logs } from './logs.ts';
  * @throws UserError if the input is invalid or ambiguous or the flags do not apply; ReadingStopped
  */
 export async function loadHistory(
-  logs: Logs,
+  logs: HistoryFiles,
   request: LoadRequest,
 ): Promise<LoadedOperations | LoadedTransactions> {
   const { choice } = request;
@@ -21,13 +21,13 @@ export async function loadHistory(
   const model =
     choice.model === undefined
       ? undefined
-      : (await import('./choose-model.ts')).modelOf(choice.model);
+      : (await import('./choose-model.ts')).resolveModel(choice.model);
   await logs.open();
   if (model !== undefined)
-    return loadForModel(logs, request, readingFor(request, model), { model });
+    return loadForModel(logs, request, makeReadOptions(request, model), { model });
   const isRequired = choice.isolation !== undefined || choice.objects !== undefined;
   if (!isRequired && !logs.mayHaveTransactions) {
-    const reading = readingFor(request);
+    const reading = makeReadOptions(request);
     const { shape } = await logs.read(reading);
     if (shape?.isTransactional !== true) return loadForModel(logs, request, reading);
   }

@@ -28,7 +28,7 @@ async function judgeLogs(paths: readonly string[], options: Partial<AnalysisRequ
 }
 
 /** Extracts the log of one client, renumbered as process 1. */
-function logOf(events: readonly HistoryEvent[], process: number): readonly object[] {
+function extractClientLog(events: readonly HistoryEvent[], process: number): readonly object[] {
   return events
     .filter((event) => event.process === process)
     .map(({ time, type, f, key, value, applied }) => ({
@@ -58,7 +58,7 @@ test('merged logs of three clients get the verdict of the single log, even if al
     const whole = await judgeFile(file('whole.jsonl', events), { model: 'cas-register' });
     const processes = [...new Set(events.map(({ process }) => process))] as readonly number[];
     const paths = processes.map((process) =>
-      file(`client-${process}.jsonl`, logOf(events, process)),
+      file(`client-${process}.jsonl`, extractClientLog(events, process)),
     );
     const merged = await judgeLogs(paths, { model: 'cas-register' });
     expect(merged.verdict.valid, `seed ${seed}`).toBe(whole.verdict.valid);

@@ -1,11 +1,11 @@
 import type { EngineName } from '../../../checker/index.ts';
-import type { Conversation } from '../../lib/threads/thread.ts';
-import type { Proved } from './prove.ts';
+import type { ThreadProtocol } from '../../lib/threads/thread.ts';
+import type { KeyResult } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** The protocol of a pool worker, which takes keys from a queue and responds when it is empty. */
-export interface PoolThread extends Conversation {
+export interface PoolThread extends ThreadProtocol {
   readonly data: {
     readonly history: SharedHistory;
     readonly model: string;
@@ -19,7 +19,7 @@ export interface PoolThread extends Conversation {
   readonly question: PoolTask;
   readonly answer: void;
   /** The result for one key. */
-  readonly progress: { readonly key: number; readonly proved: Proved };
+  readonly progress: { readonly key: number; readonly proved: KeyResult };
 }
 
 export interface PoolTask {

@@ -2,24 +2,24 @@
 import { MODELS } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
-import { tableOf } from './part.ts';
+import { getKeyTable } from './key-partition.ts';
 import { IDLE, sharedClockNs as now, type PoolThread, type PoolTask } from './pool-messages.ts';
-import { prove, unproved, type Proved } from './prove.ts';
-import { received } from './shared-history.ts';
-import { isInterrupted, shareNs, take } from './work-queue.ts';
+import { prove, makeResultWithoutSearch, type KeyResult } from './prove.ts';
+import { restoreSharedHistory } from './shared-history.ts';
+import { isInterrupted, timeShareNs, claimNextKey } from './work-queue.ts';
 
 const host = new Host<PoolThread>();
 const { history, busy, lane, engine, isVerified, explainNs, model: modelName } = host.data;
-const grouped = received(history);
+const grouped = restoreSharedHistory(history);
 const model = defined(MODELS.get(modelName), 'the model was looked up by this name');
 
 host.serve((task) => {
   const { queue, deadlineNs, lanes } = task;
-  for (let at = take(queue); at !== undefined; at = take(queue)) {
+  for (let at = claimNextKey(queue); at !== undefined; at = claimNextKey(queue)) {
     const key = queue.order[at] as number;
     busy[lane] = key;
     try {
-      const proved = decide(key, shareNs(queue, at, deadlineNs - now(), lanes), task);
+      const proved = decide(key, timeShareNs(queue, at, deadlineNs - now(), lanes), task);
       host.report({ key, proved });
     } catch {
       // The main thread rechecks the key and reports the error.
@@ -28,8 +28,8 @@ host.serve((task) => {
   }
 });
 
-function decide(key: number, limitNs: number, { memoryBytesMax, queue }: PoolTask): Proved {
-  const table = tableOf(grouped, key);
+function decide(key: number, limitNs: number, { memoryBytesMax, queue }: PoolTask): KeyResult {
+  const table = getKeyTable(grouped, key);
   const budget = { now, memoryBytesMax, deadlineNs: now() + limitNs };
   const proving = prove(table, model, budget, { engine, isVerified, explainNs });
   for (;;) {
@@ -39,6 +39,6 @@ function decide(key: number, limitNs: number, { memoryBytesMax, queue }: PoolTas
     const progress = { completionsProven: 0, completions: table.completed };
     const common = { key: table.key, operations: table.size, progress };
     const reason = 'interrupted';
-    return unproved({ ...common, valid: 'unknown', engine: undefined, reason });
+    return makeResultWithoutSearch({ ...common, valid: 'unknown', engine: undefined, reason });
   }
 }

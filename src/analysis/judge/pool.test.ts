@@ -1,16 +1,16 @@
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { monotonicNs as now } from './allowance.ts';
+import { monotonicNs as now } from './analysis-budget.ts';
 import { Pool, type PoolOptions } from './pool.ts';
-import { prove, type Proved } from './prove.ts';
-import { share } from './shared-history.ts';
+import { prove, type KeyResult } from './prove.ts';
+import { shareHistory } from './shared-history.ts';
 import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
-import { interrupt, operationsLeft, workQueue, type WorkQueue } from './work-queue.ts';
+import { interrupt, operationsLeft, createWorkQueue, type WorkQueue } from './work-queue.ts';
 
 const GIBIBYTE = 1024 ** 3;
 const KEYED = { seed: 9, model: 'cas-register', operations: 600, processes: 6, keys: 12 } as const;
-const BROKEN = keyedHistory({
+const INVALID_HISTORY = keyedHistory({
   ...KEYED,
   values: 5,
   crashRate: 0.02,
@@ -18,31 +18,31 @@ const BROKEN = keyedHistory({
 });
 const LONG = keyedHistory({ ...KEYED, keys: 2, operations: 40_000 });
 
-function scene({ model, parts, grouped }: KeyedHistory, change: Partial<PoolOptions> = {}) {
-  const answers = new Map<number, Proved>();
+function setUpPool({ model, parts, grouped }: KeyedHistory, change: Partial<PoolOptions> = {}) {
+  const answers = new Map<number, KeyResult>();
   const pool = new Pool({
-    history: share(grouped),
+    history: shareHistory(grouped),
     model: model.name,
     threads: 2,
     onProved: (key, proved) => void answers.set(key, proved),
     ...change,
   });
   const keys = parts.map((_, key) => key);
-  const queue = workQueue(keys, (key) => parts[key]?.operations ?? 0, true);
+  const queue = createWorkQueue(keys, (key) => parts[key]?.operations ?? 0, true);
   const begin = (leftNs: number): void =>
     pool.begin({ queue, leftNs, lanes: 2, memoryBytesMax: GIBIBYTE });
   return { pool, answers, queue, begin };
 }
 
 test('pool workers reach the same verified verdicts as the main thread', async () => {
-  const { pool, answers, begin } = scene(BROKEN);
+  const { pool, answers, begin } = setUpPool(INVALID_HISTORY);
   using _pool = pool;
   begin(1_000 * SECOND);
-  await pool.through();
-  expect(answers.size).toBe(BROKEN.parts.length);
-  for (const [key, part] of BROKEN.parts.entries()) {
+  await pool.waitUntilIdle();
+  expect(answers.size).toBe(INVALID_HISTORY.parts.length);
+  for (const [key, part] of INVALID_HISTORY.parts.entries()) {
     const budget = { now, deadlineNs: Infinity, memoryBytesMax: GIBIBYTE };
-    const proving = prove(part.table(), BROKEN.model, budget, {});
+    const proving = prove(part.table(), INVALID_HISTORY.model, budget, {});
     let step = proving.next();
     while (step.done !== true) step = proving.next();
     const { decideNs: _decide, evidenceNs: _evidence, verifyNs: _verify, ...own } = step.value;
@@ -50,24 +50,24 @@ test('pool workers reach the same verified verdicts as the main thread', async (
   }
   const valid = [...answers.values()].filter(({ verdict }) => verdict.valid === true);
   expect(valid.every(({ isVerified }) => isVerified)).toBe(true);
-  expect(valid.length).toBe(BROKEN.parts.length - 1);
+  expect(valid.length).toBe(INVALID_HISTORY.parts.length - 1);
 });
 
 test('pool workers use the requested engine and skip verification on request', async () => {
-  const { pool, answers, begin } = scene(BROKEN, { isVerified: false, engine: 'wgl' });
+  const { pool, answers, begin } = setUpPool(INVALID_HISTORY, { isVerified: false, engine: 'wgl' });
   using _pool = pool;
   begin(1_000 * SECOND);
-  await pool.through();
+  await pool.waitUntilIdle();
   const all = [...answers.values()];
   expect(new Set(all.map(({ verdict }) => verdict.engine))).toEqual(new Set(['wgl']));
   expect(all.some(({ isVerified }) => isVerified)).toBe(false);
 });
 
 test('a pool worker reports an unknown verdict when its time runs out', async () => {
-  const { pool, answers, begin } = scene(LONG, { engine: 'wgl' });
+  const { pool, answers, begin } = setUpPool(LONG, { engine: 'wgl' });
   using _pool = pool;
   begin(0);
-  await pool.through();
+  await pool.waitUntilIdle();
   expect(answers.size).toBe(2);
   for (const { verdict } of answers.values()) {
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time', engine: 'wgl' });
@@ -75,24 +75,24 @@ test('a pool worker reports an unknown verdict when its time runs out', async ()
 });
 
 test('pool workers take no more keys after an interruption', async () => {
-  const { pool, answers, begin, queue } = scene(LONG);
+  const { pool, answers, begin, queue } = setUpPool(LONG);
   using _pool = pool;
   interrupt(queue);
   begin(1_000 * SECOND);
-  pool.interrupted();
-  await pool.through();
+  pool.stopSoon();
+  await pool.waitUntilIdle();
   expect(answers.size).toBe(0);
 });
 
 test('a pool can process several queues in sequence', async () => {
-  const { pool, answers, begin } = scene(BROKEN);
+  const { pool, answers, begin } = setUpPool(INVALID_HISTORY);
   using _pool = pool;
   begin(1_000 * SECOND);
-  await pool.through();
+  await pool.waitUntilIdle();
   answers.clear();
-  const again: WorkQueue = workQueue([3, 1], () => 1, false);
+  const again: WorkQueue = createWorkQueue([3, 1], () => 1, false);
   pool.begin({ queue: again, leftNs: 1_000 * SECOND, lanes: 2, memoryBytesMax: GIBIBYTE });
-  await pool.through();
+  await pool.waitUntilIdle();
   expect(new Set(answers.keys())).toEqual(new Set([1, 3]));
 });
 
@@ -104,28 +104,31 @@ describe('pool worker failures', () => {
     ['the workers run out of memory', program('hungry-pool-thread'), 'memory'],
     ['the worker module does not exist', new URL('file:///nowhere/thread.ts'), undefined],
   ])('waiting for the pool returns if %s', async (_, file, reason) => {
-    const { pool, answers, begin } = scene(BROKEN, { program: file, heapMebibytesMax: 32 });
+    const { pool, answers, begin } = setUpPool(INVALID_HISTORY, {
+      program: file,
+      heapMebibytesMax: 32,
+    });
     using _pool = pool;
     begin(1_000 * SECOND);
-    await pool.through();
+    await pool.waitUntilIdle();
     expect(answers.size).toBe(0);
     expect(pool.threads).toBe(0);
-    expect([...new Set(pool.unbearable.values())]).toEqual(reason === undefined ? [] : [reason]);
+    expect([...new Set(pool.fatalKeys.values())]).toEqual(reason === undefined ? [] : [reason]);
     // Dead workers get no more work and are not awaited.
     begin(1_000 * SECOND);
-    await pool.through();
+    await pool.waitUntilIdle();
   });
 
   test('waiting for the pool returns if the workers are stuck', async () => {
     const stuck = { program: program('stuck-pool-thread'), patienceNs: SECOND / 20 };
-    const { pool, begin, queue } = scene(BROKEN, stuck);
+    const { pool, begin, queue } = setUpPool(INVALID_HISTORY, stuck);
     using _pool = pool;
     begin(1_000 * SECOND);
     while (operationsLeft(queue) !== queue.operationsFrom[2]) await setTimeout(5);
     interrupt(queue);
-    pool.interrupted();
-    await pool.through();
-    expect([...pool.unbearable]).toEqual(
+    pool.stopSoon();
+    await pool.waitUntilIdle();
+    expect([...pool.fatalKeys]).toEqual(
       expect.arrayContaining([
         [0, 'time'],
         [1, 'time'],
@@ -134,10 +137,12 @@ describe('pool worker failures', () => {
   });
 
   test('waiting for the pool returns if the workers throw on every key', async () => {
-    const { pool, answers, begin } = scene(BROKEN, { program: program('refusing-pool-thread') });
+    const { pool, answers, begin } = setUpPool(INVALID_HISTORY, {
+      program: program('refusing-pool-thread'),
+    });
     using _pool = pool;
     begin(1_000 * SECOND);
-    await pool.through();
+    await pool.waitUntilIdle();
     expect({ answers: answers.size, threads: pool.threads }).toEqual({ answers: 0, threads: 2 });
   });
 });

@@ -2,15 +2,15 @@ import type { EngineName } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
 import { IDLE, sharedClockNs, type PoolTask, type PoolThread } from './pool-messages.ts';
-import type { Proved } from './prove.ts';
+import type { KeyResult } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 
-const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
+const WORKER_MODULE = new URL('./pool-thread.ts', import.meta.url);
 /** A worker's heap limit. The search keeps most of its memory outside the heap. */
 const HEAP_MEBIBYTES_MAX = 512;
 /** A worker is considered stuck this long after its deadline or after an interruption. */
-const PATIENCE_NS = 30 * SECOND;
-const PATIENCE_INTERRUPTED_NS = SECOND;
+const STUCK_GRACE_NS = 30 * SECOND;
+const INTERRUPTED_GRACE_NS = SECOND;
 
 export interface PoolOptions {
   readonly history: SharedHistory;
@@ -19,7 +19,7 @@ export interface PoolOptions {
   readonly engine?: EngineName | undefined;
   readonly isVerified?: boolean | undefined;
   readonly explainNs?: number | undefined;
-  readonly onProved: (key: number, proved: Proved) => void;
+  readonly onProved: (key: number, proved: KeyResult) => void;
   /** The workers' entry module. Tests replace it. */
   readonly program?: URL | undefined;
   /** The heap limit of each worker. Default 512. */
@@ -45,9 +45,9 @@ export class Pool implements Disposable {
   readonly #options: PoolOptions;
   readonly #busy: Int32Array;
   readonly #threads: readonly Thread<PoolThread>[];
-  #through: Promise<unknown> = Promise.resolve();
+  #idle: Promise<unknown> = Promise.resolve();
   /** The keys that exhausted a worker's heap or whose search ignored the deadline. */
-  readonly unbearable: Map<number, 'memory' | 'time'> = new Map();
+  readonly fatalKeys: Map<number, 'memory' | 'time'> = new Map();
 
   constructor(options: PoolOptions) {
     this.#options = options;
@@ -57,7 +57,7 @@ export class Pool implements Disposable {
     this.#threads = Array.from(
       { length: threads },
       (_, lane) =>
-        new Thread(options.program ?? PROGRAM, {
+        new Thread(options.program ?? WORKER_MODULE, {
           name: `judge ${lane}`,
           heapMebibytesMax: options.heapMebibytesMax ?? HEAP_MEBIBYTES_MAX,
           data: { history, model, engine, isVerified, explainNs, busy, lane },
@@ -74,30 +74,30 @@ export class Pool implements Disposable {
   /** Starts all workers on a queue. */
   begin({ leftNs, ...work }: PoolWork): void {
     const task = { ...work, deadlineNs: sharedClockNs() + leftNs };
-    const withinNs = leftNs + (this.#options.patienceNs ?? PATIENCE_NS);
+    const withinNs = leftNs + (this.#options.patienceNs ?? STUCK_GRACE_NS);
     const working = this.#threads.map(async (thread, lane) => {
       try {
-        await thread.ask(task, withinNs);
+        await thread.request(task, withinNs);
       } catch (error) {
         const key = this.#busy[lane] as number;
         const reason = error instanceof ThreadLostError ? error.reason : undefined;
         if (key !== IDLE && (reason === 'memory' || reason === 'time')) {
-          this.unbearable.set(key, reason);
+          this.fatalKeys.set(key, reason);
         }
       }
     });
-    this.#through = Promise.all(working);
+    this.#idle = Promise.all(working);
   }
 
   /** Terminates workers that do not stop soon. Call this after interrupting the queue. */
-  interrupted(): void {
-    const patienceNs = this.#options.patienceNs ?? PATIENCE_INTERRUPTED_NS;
-    for (const thread of this.#threads) thread.expectAnswer(patienceNs);
+  stopSoon(): void {
+    const patienceNs = this.#options.patienceNs ?? INTERRUPTED_GRACE_NS;
+    for (const thread of this.#threads) thread.setResponseTimeout(patienceNs);
   }
 
   /** Resolves when all workers have finished the queue or failed. */
-  async through(): Promise<void> {
-    await this.#through;
+  async waitUntilIdle(): Promise<void> {
+    await this.#idle;
   }
 
   [Symbol.dispose](): void {

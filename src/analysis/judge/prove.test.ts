@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { prove, type Proved } from './prove.ts';
+import { prove, type KeyResult } from './prove.ts';
 import { keyedHistory } from './testing/keyed-histories.ts';
 
 const BROKEN = keyedHistory({
@@ -15,7 +15,7 @@ const BROKEN = keyedHistory({
 });
 
 /** Checks the invalid key with a clock that advances by 1 ms per reading. */
-function proved(explainNs: number | undefined): Proved {
+function proved(explainNs: number | undefined): KeyResult {
   let timeNs = 0;
   const budget = {
     now: () => (timeNs += MILLISECOND),

@@ -25,7 +25,7 @@ export interface ProveOptions {
 export const EXPLAIN_NS: number = 5 * SECOND;
 
 /** The verdict on one key with the verifier's result. Can be posted to another thread. */
-export interface Proved {
+export interface KeyResult {
   readonly verdict: KeyVerdict;
   /** True when the key is valid and the verifier has replayed its witness. */
   readonly isVerified: boolean;
@@ -45,7 +45,7 @@ export function* prove(
   model: Model,
   budget: Budget,
   { engine, isVerified = true, explainNs = Infinity }: ProveOptions,
-): Generator<Step, Proved> {
+): Generator<Step, KeyResult> {
   const begin = budget.now();
   let { deadlineNs } = budget;
   const limits: Budget = {
@@ -67,8 +67,8 @@ export function* prove(
     step = decision.next();
   }
   let verdict = step.value;
-  const told = budget.now();
-  const decided = refuted ?? told;
+  const finishedNs = budget.now();
+  const decided = refuted ?? finishedNs;
   const isReplayed = verdict.valid === true && isVerified;
   let replayed: { readonly result: string | undefined } | undefined;
   if (verdict.valid === true && isVerified) {
@@ -85,14 +85,14 @@ export function* prove(
     isVerified: replayed !== undefined && replayed.result === undefined,
     wrong: replayed?.result,
     decideNs: decided - begin,
-    evidenceNs: told - decided,
-    verifyNs: isReplayed ? budget.now() - told : 0,
-    isCutShort: told >= budget.deadlineNs,
+    evidenceNs: finishedNs - decided,
+    verifyNs: isReplayed ? budget.now() - finishedNs : 0,
+    isCutShort: finishedNs >= budget.deadlineNs,
   };
 }
 
 /** Wraps a verdict that was reached without a search. */
-export function unproved(verdict: KeyVerdict): Proved {
+export function makeResultWithoutSearch(verdict: KeyVerdict): KeyResult {
   return {
     verdict,
     isVerified: false,
@@ -105,7 +105,7 @@ export function unproved(verdict: KeyVerdict): Proved {
 }
 
 /** Whether more time could change the verdict or improve its evidence. */
-export function isUnsettled({ verdict, isCutShort }: Proved): boolean {
+export function needsMoreTime({ verdict, isCutShort }: KeyResult): boolean {
   if (verdict.valid === 'unknown') return verdict.reason === 'time';
   return !verdict.valid && isCutShort && !verdict.stuck.isExact;
 }
@@ -114,17 +114,17 @@ export function isUnsettled({ verdict, isCutShort }: Proved): boolean {
  * Combines two attempts at one key. A later attempt that ran out of time or memory never replaces
  * an earlier verdict, so no violation is lost.
  */
-export function settled(before: Proved | undefined, after: Proved): Proved {
+export function mergeAttempts(before: KeyResult | undefined, after: KeyResult): KeyResult {
   if (before === undefined) return after;
   const took = {
     decideNs: before.decideNs + after.decideNs,
     evidenceNs: before.evidenceNs + after.evidenceNs,
     verifyNs: before.verifyNs + after.verifyNs,
   };
-  return { ...better(before, after), ...took };
+  return { ...pickBetterAttempt(before, after), ...took };
 }
 
-function better(before: Proved, after: Proved): Proved {
+function pickBetterAttempt(before: KeyResult, after: KeyResult): KeyResult {
   if (after.verdict.valid !== 'unknown') return after;
   if (before.verdict.valid !== 'unknown' || after.verdict.reason === 'interrupted') return before;
   const proven = before.verdict.progress.completionsProven;

@@ -1,7 +1,7 @@
 import { BackgroundJudge } from './background-judge.ts';
 import { interpretRun, type RunFacts } from './interpretation.ts';
 import { IsolationJudge, type IsolationJudgeOptions } from './isolation/running-judge.ts';
-import { taskOf } from './isolation/verdict.ts';
+import { makeIsolationTask } from './isolation/verdict.ts';
 
 export type RunJudge = BackgroundJudge | IsolationJudge;
 
@@ -16,7 +16,7 @@ export function startRunJudge(
 ): RunJudge {
   const interpretation = interpretRun(run);
   if (interpretation.type === 'isolation') {
-    return new IsolationJudge(taskOf(path, run.model, interpretation), options);
+    return new IsolationJudge(makeIsolationTask(path, run.model, interpretation), options);
   }
   const { isWatching, note } = options;
   return new BackgroundJudge({ path, model: interpretation.model, isWatching, note });

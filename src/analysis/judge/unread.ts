@@ -1,24 +1,27 @@
 import type { Model } from '../../../checker/index.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { Exhaustion } from './allowance.ts';
+import type { StopReason } from './analysis-budget.ts';
 import type { Analysis } from './analysis.ts';
-import { type Choice, STRICT } from './interpretation.ts';
-import { refutedBy } from './isolation/verdict.ts';
+import { type CheckSelection, STRICT_SERIALIZABLE } from './interpretation.ts';
+import { resultFromAnomalies } from './isolation/verdict.ts';
 
 /**
  * Returns the unknown verdict for a partially read history. A prefix proves nothing, because in a
  * table or in concatenated logs a later line may have an earlier timestamp.
  */
-export function unread(
-  choice: Choice<string | Model>,
-  stopped: Exhaustion,
+export function makeUnreadAnalysis(
+  choice: CheckSelection<string | Model>,
+  stopped: StopReason,
   readNs: number,
 ): Analysis {
   const counts = { completed: 0, crashed: 0, failed: 0 };
   const common = { remarks: [], stopped };
   const times = { torn: false, readNs: Math.round(readNs), elapsedNs: 0, verifyNs: 0 };
   if (choice.isolation !== undefined || choice.objects !== undefined) {
-    const found = refutedBy({ ...counts, anomalies: [] }, choice.isolation ?? STRICT);
+    const found = resultFromAnomalies(
+      { ...counts, anomalies: [] },
+      choice.isolation ?? STRICT_SERIALIZABLE,
+    );
     const result = { ...found, caveat: 'the history was not read completely' };
     return { type: 'isolation', ...common, ...times, result, undecided: 'budget' };
   }

@@ -15,54 +15,54 @@ import {
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
 
-import { reportableStaleReads } from './failure-selection.ts';
-import { overlapping } from './faults.ts';
+import { selectStaleReads } from './failure-selection.ts';
+import { findOverlappingFaults } from './faults.ts';
 import type {
   FaultWindow,
   ReportedCounterexample,
   ReportedFailure,
   ReportedOperation,
-  ReportedPart,
+  CounterexampleOperation,
   ReportedStaleRead,
 } from '../../results/verdict.ts';
 
 /** Maps an event's index to its 1-based line number in the file. */
-export type LineOf = (index: number) => number;
+export type LineMapper = (index: number) => number;
 
 /** The line mapping for files with exactly one event per line. */
-export const ownLine: LineOf = (index) => index + 1;
+export const oneEventPerLine: LineMapper = (index) => index + 1;
 
 /** The model and line mapping needed to describe a violation. */
-export interface Telling {
+export interface ReportContext {
   readonly model: Model;
-  readonly lineOf: LineOf;
+  readonly lineOf: LineMapper;
 }
 
 /** Describes an invalid key for the verdict: its evidence, stale reads and active faults. */
 export function reportFailure(
   verdict: Extract<KeyVerdict, { readonly valid: false }>,
   table: Table,
-  telling: Telling,
+  context: ReportContext,
   windows: readonly FaultWindow[],
 ): ReportedFailure {
   const { columns } = table;
   const { stuck, staleReads, counterexample } = verdict;
-  const { model, lineOf } = telling;
+  const { model, lineOf } = context;
   // The evidence may contain an operation without its completion, so look up the recorded one.
   const recorded = (id: number): Operation =>
     table.operation(defined(table.rowOf(id), 'the evidence names known operations'));
   const report = ({ id }: Operation): ReportedOperation =>
-    reportOperation(recorded(id), telling, columns);
+    reportOperation(recorded(id), context, columns);
   const reportInOrder = (id: number): ReportedOperation => {
     const operation = recorded(id);
     const isResultIgnored =
       operation.return > stuck.operation.return &&
       model.effectKey(operation) !== model.effectKey(asOpen(operation));
-    const reported = reportOperation(operation, telling, columns);
+    const reported = reportOperation(operation, context, columns);
     return isResultIgnored ? { ...reported, isResultIgnored } : reported;
   };
   const faultsDuring = (operation: Operation): readonly FaultWindow[] => {
-    const faults = overlapping(windows, { from: operation.invoke, to: operation.return });
+    const faults = findOverlappingFaults(windows, { from: operation.invoke, to: operation.return });
     if (columns.linesForTimes === undefined) return faults;
     return faults.map((fault) => {
       const heal = fault.heal === null ? null : lineOf(fault.heal);
@@ -77,8 +77,8 @@ export function reportFailure(
     sentence: verdict.sentence,
     couldNotPlace: report(stuck.operation),
     counterexample:
-      counterexample === undefined ? null : reportCounterexample(counterexample, telling, columns),
-    staleReads: reportableStaleReads(staleReads, windows).map((stale) =>
+      counterexample === undefined ? null : reportCounterexample(counterexample, context, columns),
+    staleReads: selectStaleReads(staleReads, windows).map((stale) =>
       reportStale(stale, { report, faultsDuring, columns }),
     ),
     staleReadsTotal: staleReads.length,
@@ -104,14 +104,14 @@ export function reportFailure(
 /** Describes a counterexample's operations, marking those whose results are irrelevant. */
 function reportCounterexample(
   { isMinimal, operations, before }: Counterexample,
-  telling: Telling,
+  context: ReportContext,
   columns: Columns,
 ): ReportedCounterexample {
-  const { model } = telling;
-  const parts = operations.map(({ recorded, isWeak, isOwn }): ReportedPart => {
+  const { model } = context;
+  const parts = operations.map(({ recorded, isWeak, isOwn }): CounterexampleOperation => {
     const returnIndex = Number.isFinite(recorded.return) ? recorded.return : null;
     return {
-      ...reportOperation(recorded, telling, columns),
+      ...reportOperation(recorded, context, columns),
       ...(isWeak ? { returnIndex: null, recordedReturnIndex: returnIndex } : { returnIndex }),
       isWeak,
       isOwn: isOwn || recorded.id < 0,
@@ -150,7 +150,7 @@ function reportStale(
 
 function reportOperation(
   operation: Operation,
-  { model, lineOf }: Telling,
+  { model, lineOf }: ReportContext,
   columns: Columns,
 ): ReportedOperation {
   const name = processNameOf(columns, operation.process);

@@ -4,9 +4,9 @@ import {
   interrupt,
   isInterrupted,
   operationsLeft,
-  shareNs,
-  take,
-  workQueue,
+  timeShareNs,
+  claimNextKey,
+  createWorkQueue,
   type WorkQueue,
 } from './work-queue.ts';
 
@@ -14,27 +14,32 @@ const SIZES = [30, 10, 60];
 const ORDER = [2, 0, 1];
 
 function queue(isBySize = true): WorkQueue {
-  return workQueue(ORDER, (key) => SIZES[key] ?? 0, isBySize);
+  return createWorkQueue(ORDER, (key) => SIZES[key] ?? 0, isBySize);
 }
 
 test('the work queue returns each key once and in order, and tracks the remaining operations', () => {
   const its = queue();
   const left: number[] = [operationsLeft(its)];
   const taken: (number | undefined)[] = [];
-  for (let at = take(its); at !== undefined; at = take(its)) {
+  for (let at = claimNextKey(its); at !== undefined; at = claimNextKey(its)) {
     taken.push(its.order[at]);
     left.push(operationsLeft(its));
   }
   expect(taken).toEqual(ORDER);
   expect(left).toEqual([100, 40, 10, 0]);
-  expect(take(its)).toBeUndefined();
+  expect(claimNextKey(its)).toBeUndefined();
   expect(operationsLeft(its)).toBe(0);
 });
 
 test('a work queue posted to another thread shares its state with the original', () => {
   const its = queue();
   const posted = structuredClone(its);
-  expect([take(its), take(posted), take(its), take(posted)]).toEqual([0, 1, 2, undefined]);
+  expect([
+    claimNextKey(its),
+    claimNextKey(posted),
+    claimNextKey(its),
+    claimNextKey(posted),
+  ]).toEqual([0, 1, 2, undefined]);
 });
 
 test('an interrupted work queue returns no more keys', () => {
@@ -42,19 +47,19 @@ test('an interrupted work queue returns no more keys', () => {
   expect(isInterrupted(its)).toBe(false);
   interrupt(its);
   expect(isInterrupted(its)).toBe(true);
-  expect(take(its)).toBeUndefined();
+  expect(claimNextKey(its)).toBeUndefined();
 });
 
 describe("a key's share of the time", () => {
   test("the share depends equally on the key's size and the key count, and the last key gets the rest", () => {
-    expect(shareNs(queue(), 0, 600, 1)).toBeCloseTo(600 * (0.6 / 2 + 1 / 6));
-    expect(shareNs(queue(), 1, 600, 1)).toBeCloseTo(600 * (0.75 / 2 + 1 / 4));
-    expect(shareNs(queue(), 2, 600, 1)).toBeCloseTo(600);
-    expect(shareNs(queue(false), 0, 600, 1)).toBeCloseTo(200);
+    expect(timeShareNs(queue(), 0, 600, 1)).toBeCloseTo(600 * (0.6 / 2 + 1 / 6));
+    expect(timeShareNs(queue(), 1, 600, 1)).toBeCloseTo(600 * (0.75 / 2 + 1 / 4));
+    expect(timeShareNs(queue(), 2, 600, 1)).toBeCloseTo(600);
+    expect(timeShareNs(queue(false), 0, 600, 1)).toBeCloseTo(200);
     // Two threads have twice the time together, but no key gets more than the time that is left.
-    expect(shareNs(queue(false), 0, 600, 2)).toBeCloseTo(400);
-    expect(shareNs(queue(false), 1, 600, 2)).toBeCloseTo(600);
-    expect(shareNs(queue(), 0, -5, 2)).toBe(0);
+    expect(timeShareNs(queue(false), 0, 600, 2)).toBeCloseTo(400);
+    expect(timeShareNs(queue(false), 1, 600, 2)).toBeCloseTo(600);
+    expect(timeShareNs(queue(), 0, -5, 2)).toBe(0);
   });
 
   test('the share has a lower bound even if every earlier key uses up its own', () => {
@@ -62,10 +67,10 @@ describe("a key's share of the time", () => {
     fc.assert(
       fc.property(sizes, fc.boolean(), (all, isBySize) => {
         const order = all.map((_, key) => key).toSorted((a, b) => (all[b] ?? 0) - (all[a] ?? 0));
-        const its = workQueue(order, (key) => all[key] ?? 0, isBySize);
+        const its = createWorkQueue(order, (key) => all[key] ?? 0, isBySize);
         let left = 1;
         for (const [at] of order.entries()) {
-          const share = shareNs(its, at, left, 1);
+          const share = timeShareNs(its, at, left, 1);
           // A small key gets at least half of an equal share, and never more than is left.
           expect(share).toBeGreaterThanOrEqual((left / (all.length - at)) * 0.499);
           left -= share;

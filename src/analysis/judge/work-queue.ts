@@ -14,7 +14,7 @@ const NEXT = 0;
 const INTERRUPTED = 1;
 
 /** @param sizes - returns the number of operations of a key */
-export function workQueue(
+export function createWorkQueue(
   order: readonly number[],
   sizes: (key: number) => number,
   isBySize: boolean,
@@ -31,7 +31,7 @@ export function workQueue(
 }
 
 /** Claims the next key and returns its position in `order`; undefined if empty or interrupted. */
-export function take(queue: WorkQueue): number | undefined {
+export function claimNextKey(queue: WorkQueue): number | undefined {
   if (isInterrupted(queue)) return undefined;
   const at = Atomics.add(queue.control, NEXT, 1);
   return at < queue.order.length ? at : undefined;
@@ -58,7 +58,7 @@ export function isInterrupted(queue: WorkQueue): boolean {
  * @param leftNs - the remaining time for all keys
  * @param lanes - the number of keys that are checked concurrently
  */
-export function shareNs(queue: WorkQueue, at: number, leftNs: number, lanes: number): number {
+export function timeShareNs(queue: WorkQueue, at: number, leftNs: number, lanes: number): number {
   const { order, operationsFrom, isBySize } = queue;
   const from = operationsFrom[at] as number;
   const part = 1 / (order.length - at);

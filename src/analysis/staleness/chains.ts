@@ -17,7 +17,7 @@ export interface Chains {
 }
 
 /** The invocation and completion ranks of the operations on each version. */
-export interface Spans {
+export interface VersionSpans {
   readonly writeBegins: Float64Array;
   /** The rank at which each version was confirmed; Infinity if it never was. */
   readonly firstEnds: Float64Array;
@@ -25,7 +25,14 @@ export interface Spans {
   readonly lastReads: Int32Array;
 }
 
-export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): Spans {
+export function computeSpans({
+  table,
+  count,
+  writer,
+  of,
+  kind,
+  confirmedAt,
+}: Versions): VersionSpans {
   const writeBegins = new Float64Array(count).fill(-Infinity);
   const firstEnds = new Float64Array(count).fill(Infinity);
   const lastReads = new Int32Array(count).fill(NONE);
@@ -33,7 +40,7 @@ export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): 
   firstEnds[INITIAL] = -Infinity;
   for (let version = INITIAL + 1; version < count; version++) {
     writeBegins[version] = table.invoke[writer[version] as number] as number;
-    if (shownAt[version] !== NEVER) firstEnds[version] = shownAt[version] as number;
+    if (confirmedAt[version] !== NEVER) firstEnds[version] = confirmedAt[version] as number;
   }
   for (let row = 0; row < table.size; row++) {
     const version = of[row] as number;
@@ -43,13 +50,13 @@ export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): 
 }
 
 /** Builds the chains. Undefined if two mutations replaced the same version or form a cycle. */
-export function chainsOf(versions: Versions): Chains | undefined {
-  const { count, from, shownAt } = versions;
+export function buildChains(versions: Versions): Chains | undefined {
+  const { count, from, confirmedAt } = versions;
   const next = new Int32Array(count).fill(NONE);
   const roots: number[] = [];
   let shown = 0;
   for (let version = INITIAL; version < count; version++) {
-    if (shownAt[version] === NEVER) continue;
+    if (confirmedAt[version] === NEVER) continue;
     shown++;
     const expected = from[version] as number;
     if (expected === NONE) roots.push(version);
@@ -57,7 +64,7 @@ export function chainsOf(versions: Versions): Chains | undefined {
     else return undefined;
   }
   // The root of a chain is confirmed no later than any other version in the chain.
-  roots.sort((a, b) => (shownAt[a] as number) - (shownAt[b] as number));
+  roots.sort((a, b) => (confirmedAt[a] as number) - (confirmedAt[b] as number));
   const order = new Int32Array(shown);
   const starts = new Int32Array(roots.length + 1);
   let length = 0;

@@ -1,6 +1,6 @@
-import { Decider, type Linearizability } from './decider.ts';
-import { findSmallestDelta, type Smallest } from './delta.ts';
-import { earlierBegins } from './earlier-reads.ts';
+import { RegisterDecider, type LinearizabilityCheck } from './decider.ts';
+import { findSmallestDelta, type LowerBound } from './delta.ts';
+import { shiftInvocations } from './earlier-reads.ts';
 import {
   GUARANTEES,
   perGuarantee,
@@ -17,9 +17,9 @@ export interface Consistency {
    * The smallest Δ (ns) for which the history is Δ-atomic; undefined if untimed and not
    * linearizable.
    */
-  readonly delta: Smallest | undefined;
+  readonly delta: LowerBound | undefined;
   /** The smallest k for which the history is k-atomic. */
-  readonly k: Smallest;
+  readonly k: LowerBound;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }
 
@@ -32,13 +32,13 @@ const SMALL_REGISTER = 32;
  */
 export function decideConsistency(
   registers: Iterable<Register>,
-  isLinearizable: Linearizability,
+  isLinearizable: LinearizabilityCheck,
 ): Consistency {
-  const decider = new Decider(isLinearizable);
-  const totals = new Totals(decider);
+  const decider = new RegisterDecider(isLinearizable);
+  const totals = new ConsistencyTotals(decider);
   const open: Register[] = [];
   for (const register of registers) {
-    decider.fund(register);
+    decider.addStepBudget(register);
     totals.addProofs(register);
     const isSmall = register.effects.table.size <= SMALL_REGISTER;
     if (isSmall || register.isExact || !register.mayHaveOrder) totals.resolve(register);
@@ -48,10 +48,10 @@ export function decideConsistency(
   return totals.result();
 }
 
-const NO_BOUND: Smallest = { value: null, isExact: true };
+const NO_BOUND: LowerBound = { value: null, isExact: true };
 
-class Totals {
-  readonly #decider: Decider;
+class ConsistencyTotals {
+  readonly #decider: RegisterDecider;
   readonly #guarantees = perGuarantee(() => ({
     tested: 0,
     broken: 0,
@@ -64,7 +64,7 @@ class Totals {
   #delta = { value: 0, isExact: true };
   #k = { value: 1, isExact: true };
 
-  constructor(decider: Decider) {
+  constructor(decider: RegisterDecider) {
     this.#decider = decider;
   }
 
@@ -81,7 +81,7 @@ class Totals {
     }
     if (mayBeAtomic || !mayHaveOrder || times === undefined) return;
     this.#delta.value = findSmallestDelta(times, Math.max(this.#delta.value, 1), (deltaNs) =>
-      register.mayBeLinearizable(earlierBegins(effects.table, times, deltaNs)),
+      register.mayBeLinearizable(shiftInvocations(effects.table, times, deltaNs)),
     ).value;
   }
 

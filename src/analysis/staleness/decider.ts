@@ -1,5 +1,5 @@
 import type { Table } from '../../../checker/index.ts';
-import { earlierBegins, withEarlierReads } from './earlier-reads.ts';
+import { shiftInvocations, withEarlierReads } from './earlier-reads.ts';
 import type { ReadGuarantee } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
 import type { Register } from './register.ts';
@@ -10,7 +10,7 @@ import { hasLegalOrder, type ReadRules } from './search.ts';
  *
  * @param buildTable - takes linear time, so it is called only if the check will run
  */
-export type Linearizability = (buildTable: () => Table) => boolean | undefined;
+export type LinearizabilityCheck = (buildTable: () => Table) => boolean | undefined;
 
 /**
  * Limits on the search, in steps, so that a history has the same result on every machine. All
@@ -25,16 +25,16 @@ const STEPS_PER_SEARCH_PER_OPERATION = 25;
  * Answers questions about a register with the cheapest method that can: the linear-time checks,
  * then the search, then the checker. Every method returns undefined if none of them decides.
  */
-export class Decider {
-  readonly #isLinearizable: Linearizability;
+export class RegisterDecider {
+  readonly #isLinearizable: LinearizabilityCheck;
   #steps = STEPS_SHARED;
 
-  constructor(isLinearizable: Linearizability) {
+  constructor(isLinearizable: LinearizabilityCheck) {
     this.#isLinearizable = isLinearizable;
   }
 
   /** Adds one register's share to the step budget. */
-  fund({ effects }: Register): void {
+  addStepBudget({ effects }: Register): void {
     this.#steps += STEPS_SHARED_PER_OPERATION * effects.table.size;
   }
 
@@ -54,7 +54,7 @@ export class Decider {
   isDeltaAtomic(register: Register, deltaNs: number): boolean | undefined {
     const { effects, times } = register;
     if (times === undefined) return undefined;
-    const begins = earlierBegins(effects.table, times, deltaNs);
+    const begins = shiftInvocations(effects.table, times, deltaNs);
     return (
       this.#search(register, { begins }) ??
       this.#isLinearizable(() => withEarlierReads(effects, begins))

@@ -25,7 +25,7 @@ export function eventTimes({ events, columns }: Table): Float64Array | undefined
  * @param times - from `eventTimes`
  * @param deltaNs - positive
  */
-export function earlierBegins(table: Table, times: Float64Array, deltaNs: number): Int32Array {
+export function shiftInvocations(table: Table, times: Float64Array, deltaNs: number): Int32Array {
   const begins = new Int32Array(table.size);
   const { invokeTime } = table.columns;
   let rank = 0;

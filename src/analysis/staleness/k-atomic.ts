@@ -1,4 +1,4 @@
-import { spansOf, type Chains } from './chains.ts';
+import { computeSpans, type Chains } from './chains.ts';
 import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
@@ -45,7 +45,7 @@ class Epochs {
 
   constructor(versions: Versions, shown: Int32Array) {
     const { table, count, from, of, kind } = versions;
-    const { writeBegins, firstEnds } = spansOf(versions);
+    const { writeBegins, firstEnds } = computeSpans(versions);
     this.#versions = versions;
     this.#begins = writeBegins;
     this.#begins[INITIAL] = NONE;

@@ -46,11 +46,11 @@ export function findLateReads(
   overwriters: Int32Array,
   times: Float64Array | undefined,
 ): readonly LateRead[] {
-  const { table, count, of, kind, shownAt, shownBy, writer, invokedBefore } = versions;
+  const { table, count, of, kind, confirmedAt, confirmedBy, writer, invokedBefore } = versions;
   const late: LateRead[] = [];
   // Counts the versions confirmed so far, by the rows of their writes.
   const shown = new SuffixCounts(table.size);
-  let byShowing: Int32Array | undefined;
+  let byConfirmation: Int32Array | undefined;
   let successors: Int32Array | undefined;
   let next = 0;
   for (let row = 0; row < table.size; row++) {
@@ -58,10 +58,14 @@ export function findLateReads(
     if (kind[row] !== READ || version === NONE) continue;
     const by = overwriters[version] as number;
     const begin = table.invoke[row] as number;
-    if (by === NONE || (shownAt[by] as number) > begin) continue;
-    byShowing ??= inOrderOfShowing(versions);
-    for (; next < count && (shownAt[byShowing[next] as number] as number) < begin; next++) {
-      const write = writer[byShowing[next] as number] as number;
+    if (by === NONE || (confirmedAt[by] as number) > begin) continue;
+    byConfirmation ??= sortByConfirmation(versions);
+    for (
+      ;
+      next < count && (confirmedAt[byConfirmation[next] as number] as number) < begin;
+      next++
+    ) {
+      const write = writer[byConfirmation[next] as number] as number;
       if (write !== NONE) shown.add(write);
     }
     successors ??= findSuccessors(versions);
@@ -69,65 +73,67 @@ export function findLateReads(
     let early = 0;
     for (let at = successors[version] as number; early < EARLY_SUCCESSORS_MAX; early++) {
       if (at === NONE || at === version || (writer[at] as number) >= firstNewer) break;
-      if ((shownAt[at] as number) > begin) break;
+      if ((confirmedAt[at] as number) > begin) break;
       at = successors[at] as number;
     }
     const versionsBehind = Math.max(1, early + shown.from(firstNewer));
     const lateNs =
       times === undefined
         ? null
-        : (times[begin] as number) - (times[shownAt[by] as number] as number);
-    const [newer, proof] = [writer[by] as number, shownBy[by] as number];
+        : (times[begin] as number) - (times[confirmedAt[by] as number] as number);
+    const [newer, proof] = [writer[by] as number, confirmedBy[by] as number];
     late.push({ row, newer, proof, lateNs, versionsBehind });
   }
   return late;
 }
 
 /** Returns for each version a confirmed compare-and-set that replaced it, or NONE. */
-function findSuccessors({ count, from, shownAt }: Versions): Int32Array {
+function findSuccessors({ count, from, confirmedAt }: Versions): Int32Array {
   const successors = new Int32Array(count).fill(NONE);
   for (let version = INITIAL + 1; version < count; version++) {
     const expected = from[version] as number;
-    if (expected !== NONE && shownAt[version] !== NEVER) successors[expected] = version;
+    if (expected !== NONE && confirmedAt[version] !== NEVER) successors[expected] = version;
   }
   return successors;
 }
 
-function inOrderOfShowing({ count, shownAt }: Versions): Int32Array {
+function sortByConfirmation({ count, confirmedAt }: Versions): Int32Array {
   const versions = Array.from({ length: count }, (_, version) => version);
-  return Int32Array.from(versions.sort((a, b) => (shownAt[a] as number) - (shownAt[b] as number)));
+  return Int32Array.from(
+    versions.sort((a, b) => (confirmedAt[a] as number) - (confirmedAt[b] as number)),
+  );
 }
 
 /** Returns for each version the first confirmed version that is certainly newer, or NONE. */
-export function overwritersOf({
+export function findOverwriters({
   table,
   count,
   from,
   of,
   kind,
-  shownAt,
+  confirmedAt,
   invokedBefore,
 }: Versions): Int32Array {
   const earlier = (a: number, b: number): number => {
     if (a === NONE || b === NONE) return a === NONE ? b : a;
-    return (shownAt[a] as number) <= (shownAt[b] as number) ? a : b;
+    return (confirmedAt[a] as number) <= (confirmedAt[b] as number) ? a : b;
   };
   // Per row: the first confirmed version among those written by this row and later rows.
   const firstSince = new Int32Array(table.size + 1).fill(NONE);
   for (let row = table.size - 1; row >= 0; row--) {
     const version = kind[row] === READ ? NONE : (of[row] as number);
-    const isShown = version !== NONE && shownAt[version] !== NEVER;
+    const isShown = version !== NONE && confirmedAt[version] !== NEVER;
     const later = firstSince[row + 1] as number;
     firstSince[row] = isShown ? earlier(version, later) : later;
   }
   const overwriters = new Int32Array(count).fill(NONE);
   for (let version = INITIAL; version < count; version++) {
-    if (shownAt[version] === NEVER) continue;
+    if (confirmedAt[version] === NEVER) continue;
     overwriters[version] = firstSince[invokedBefore[version] as number] as number;
   }
   for (let version = INITIAL + 1; version < count; version++) {
     const expected = from[version] as number;
-    if (expected === NONE || expected === version || shownAt[version] === NEVER) continue;
+    if (expected === NONE || expected === version || confirmedAt[version] === NEVER) continue;
     overwriters[expected] = earlier(overwriters[expected] as number, version);
   }
   return overwriters;

@@ -12,7 +12,7 @@ import { defined } from '../../lib/assert.ts';
 import { measureStaleness, type Staleness } from './measure.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
 
-function measured(operations: readonly Operation[], model = 'cas-register'): Staleness {
+function measure(operations: readonly Operation[], model = 'cas-register'): Staleness {
   return measureStaleness(columnsOf(operations), defined(MODELS.get(model), 'the model exists'));
 }
 
@@ -30,7 +30,7 @@ describe('a simulated store with known overwrite times', () => {
       const lagNs = seed % 4 === 0 ? 2_000 : 20_000;
       const options = { requestNs, lagNs, writers: 1 + (seed % 3), readers: 4 };
       const run = runLaggingStore({ ...options, seed, durationNs: 60_000 });
-      const reported = new Map(measured(run.operations).stale.map((each) => [each.read.id, each]));
+      const reported = new Map(measure(run.operations).stale.map((each) => [each.read.id, each]));
       // The last writes have no later writes that could prove staleness.
       const reads = run.operations.filter(
         ({ f, invokeTime }) => f === 'read' && invokeTime < 55_000,
@@ -56,7 +56,7 @@ describe('a simulated store with known overwrite times', () => {
   test('no stale read is reported if the store always returns its newest value', () => {
     for (let seed = 0; seed < 50; seed++) {
       const load = { requestNs: 1_000, writers: 3, readers: 3, durationNs: 30_000 };
-      const { stale, delta, k } = measured(runLaggingStore({ ...load, seed, lagNs: 0 }).operations);
+      const { stale, delta, k } = measure(runLaggingStore({ ...load, seed, lagNs: 0 }).operations);
       expect({ stale, delta, k }, `seed ${seed}`).toEqual({
         stale: [],
         delta: { value: 0, isExact: true },
@@ -70,7 +70,7 @@ test('a linearizable history has no stale read, satisfies every session guarante
   for (let seed = 0; seed < 600; seed++) {
     const model = seed % 2 === 0 ? 'cas-register' : 'kv';
     const isRepeating = seed % 3 === 0;
-    const { stale, corrupt, delta, k, guarantees } = measured(
+    const { stale, corrupt, delta, k, guarantees } = measure(
       operationsOf(
         generateHistory({
           seed,
@@ -100,7 +100,7 @@ test('every reported stale read missed a newer value that was confirmed before t
     const load = { operations: 30, processes: 4, crashRate: 0.1, values: Infinity };
     const { events, indexOf, seenBy } = generateLagging({ seed, staleRate: 0.4, ...load });
     const operations = operationsOf(events);
-    for (const { read, newer, proof } of measured(operations).stale) {
+    for (const { read, newer, proof } of measure(operations).stale) {
       claims++;
       const where = `seed ${seed}, operation ${read.id}`;
       const overwrittenAs = defined(indexOf.get(newer.id), 'the write took effect');

@@ -9,7 +9,7 @@ import {
   type Operation,
 } from '../../../checker/index.ts';
 import { decideConsistency, type Consistency } from './consistency.ts';
-import type { Linearizability } from './decider.ts';
+import type { LinearizabilityCheck } from './decider.ts';
 import { findEffects, NONE, READ } from './effects.ts';
 import { analyzeRegister, type Register } from './register.ts';
 import type { Corruption } from './versions.ts';
@@ -64,7 +64,7 @@ export interface MeasureOptions {
    * The fallback for registers that the built-in search cannot decide. By default they stay
    * undecided.
    */
-  readonly isLinearizable?: Linearizability;
+  readonly isLinearizable?: LinearizabilityCheck;
 }
 
 /** Measures how stale the reads of a history are, register by register. */
@@ -74,7 +74,7 @@ export function measureStaleness(
   { initialOf = () => model.initial, isLinearizable = () => undefined }: MeasureOptions = {},
 ): Staleness {
   const { columns, starts } = groupByKey(history);
-  const refused = refusedValues(history, model);
+  const refused = collectFailedValues(history, model);
   const reads = new ReadTotals();
   // One register at a time, so that only those that need a search stay in memory.
   function* registers(): Generator<Register> {
@@ -92,7 +92,7 @@ export function measureStaleness(
 }
 
 /** Returns the ids of the values that failed writes attempted, by key index. */
-function refusedValues(
+function collectFailedValues(
   { refused }: Columns,
   model: Model,
 ): ReadonlyMap<number, ReadonlySet<number>> {

@@ -13,7 +13,7 @@ export const SPARE_WRITES = 2;
  * The operations that a search has not placed yet. Each is in one doubly linked list, ordered by
  * invocation. Operations must be restored in the reverse order of their removal (dancing links).
  */
-export class Pending {
+export class PendingOperations {
   readonly #effects: Effects;
   /** Entries below `table.size` are rows; the others are the heads of circular lists. */
   readonly #next: Int32Array;
@@ -40,7 +40,7 @@ export class Pending {
       const value = expected[row] as number;
       let list = kind[row] === WRITE ? BLIND_WRITES : OBSERVERS;
       if (value !== NONE && kind[row] !== MISMATCH) {
-        list = kind[row] === READ ? readsOf(value) : swapsOf(value);
+        list = kind[row] === READ ? readListId(value) : casListId(value);
       } else if (!table.isCompleted(row) && !dependsOnState) {
         if (isExpected[written[row] as number] === 0) list = SPARE_WRITES;
       }
@@ -97,11 +97,11 @@ export class Pending {
 }
 
 /** Returns the list id for the reads that returned a value. */
-export function readsOf(value: number): number {
+export function readListId(value: number): number {
   return 3 + 2 * value;
 }
 
 /** Returns the list id for the compare-and-set operations that expect a value. */
-export function swapsOf(value: number): number {
+export function casListId(value: number): number {
   return 4 + 2 * value;
 }

@@ -1,9 +1,9 @@
 import { NEVER } from '../../../checker/index.ts';
-import { chainsOf, spansOf, type Chains } from './chains.ts';
+import { buildChains, computeSpans, type Chains } from './chains.ts';
 import { eventTimes } from './earlier-reads.ts';
 import { NONE, READ, WRITE, type Effects } from './effects.ts';
 import type { Guarantee, ReadGuarantee } from './guarantees.ts';
-import { findLateReads, overwritersOf, type LateRead } from './late-reads.ts';
+import { findLateReads, findOverwriters, type LateRead } from './late-reads.ts';
 import { findPredecessors, numberSessions, type Predecessors } from './session-order.ts';
 import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
 import { findVersions, type Versions } from './versions.ts';
@@ -70,14 +70,14 @@ export function analyzeRegister(
     const unknown = { mayBeLinearizable: () => true, mayBeAtomic: true, mayHaveOrder: true };
     return { ...common, ...unknown, chains: undefined, isExact: false };
   }
-  const linked = versions.hasImpossibleValue ? undefined : chainsOf(versions);
-  const spans = spansOf(versions);
+  const linked = versions.hasImpossibleValue ? undefined : buildChains(versions);
+  const spans = computeSpans(versions);
   const mayBeLinearizable = (readBegins: Int32Array): boolean =>
     linked !== undefined && isLinearizableByZones(linked, spans, readBegins);
   const mayBeAtomic = mayBeLinearizable(table.invoke);
   const mayHaveOrder = mayBeAtomic || mayBeLinearizable(new Int32Array(table.size));
   const chains = mayHaveOrder ? linked : undefined;
-  const overwriters = overwritersOf(versions);
+  const overwriters = findOverwriters(versions);
   const isExact = areVersionsExact(versions, overwriters);
   const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
   if (mayBeAtomic && !hasTies(register)) return register;
@@ -98,7 +98,7 @@ function countSwaps({ table, kind, expected }: Effects, versions: Versions | und
   let swaps = 0;
   for (let row = 0; row < table.size; row++) {
     if (kind[row] !== WRITE || expected[row] === NONE) continue;
-    const shownAt = versions?.shownAt[versions.of[row] as number] ?? table.return[row];
+    const shownAt = versions?.confirmedAt[versions.of[row] as number] ?? table.return[row];
     if (shownAt !== NEVER) swaps++;
   }
   return swaps;
@@ -140,12 +140,12 @@ function findViolations(
  * have taken effect, or if `v` was certainly overwritten before the compare-and-set ended.
  */
 function areVersionsExact(versions: Versions, overwriters: Int32Array): boolean {
-  const { table, notFound, writer, shownAt, isWhole } = versions;
+  const { table, notFound, writer, confirmedAt, isWhole } = versions;
   if (!isWhole) return false;
   return notFound.every(({ row, version }) => {
     const write = writer[version] as number;
-    if (write > row || shownAt[version] === NEVER) return true;
+    if (write > row || confirmedAt[version] === NEVER) return true;
     const by = overwriters[version] as number;
-    return by !== NONE && (shownAt[by] as number) < (table.return[row] as number);
+    return by !== NONE && (confirmedAt[by] as number) < (table.return[row] as number);
   });
 }

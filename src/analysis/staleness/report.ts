@@ -1,5 +1,5 @@
 import type { Json } from '../../../checker/index.ts';
-import type { Smallest } from './delta.ts';
+import type { LowerBound } from './delta.ts';
 import type { Guarantee, GuaranteeResult } from './guarantees.ts';
 import type { UnmeasuredReads } from './measure.ts';
 import type { StaleRow } from './rows.ts';
@@ -57,7 +57,7 @@ export interface StalenessReport {
   readonly stale: readonly ReportedStaleRead[];
   readonly corrupt: readonly ReportedCorruptRead[];
   /** Δ in nanoseconds; null if the history is not linearizable and has no timestamps. */
-  readonly delta: Smallest | null;
-  readonly k: Smallest;
+  readonly delta: LowerBound | null;
+  readonly k: LowerBound;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }

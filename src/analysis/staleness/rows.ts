@@ -20,14 +20,14 @@ export interface StaleRow {
 }
 
 /** Returns the total row, then one row per node. Reads without a node count only in the total. */
-export function staleRows({ readsByNode, stale, hasTimes }: Staleness): readonly StaleRow[] {
+export function buildStaleRows({ readsByNode, stale, hasTimes }: Staleness): readonly StaleRow[] {
   const all = readsByNode.values().reduce((sum, reads) => sum + reads, 0);
   const byNode = Map.groupBy(stale, ({ read }) => nodeOf(read));
   const nodes = [...readsByNode.keys()].filter((node) => node !== null).toSorted(byName);
   return [
-    rowOf(null, all, stale, hasTimes),
+    makeRow(null, all, stale, hasTimes),
     ...nodes.map((node) =>
-      rowOf(node, readsByNode.get(node) ?? 0, byNode.get(node) ?? [], hasTimes),
+      makeRow(node, readsByNode.get(node) ?? 0, byNode.get(node) ?? [], hasTimes),
     ),
   ];
 }
@@ -42,7 +42,7 @@ function byName(a: string, b: string): number {
   return a.length === b.length ? (a < b ? -1 : 1) : a.length - b.length;
 }
 
-function rowOf(
+function makeRow(
   node: string | null,
   reads: number,
   stale: readonly StaleRead[],

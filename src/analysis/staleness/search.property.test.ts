@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkKey, MODELS, Table } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { earlierBegins, withEarlierReads } from './earlier-reads.ts';
+import { shiftInvocations, withEarlierReads } from './earlier-reads.ts';
 import { findEffects } from './effects.ts';
 import { READ_GUARANTEES } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
@@ -32,7 +32,7 @@ test('the search, the linear-time checks and the checker agree on longer histori
     const versions = defined(register.versions, 'a register has versions');
     const isTwo = isTwoAtomic(versions, defined(register.chains, 'no write is lost'));
     expect(search({ begins: effects.table.invoke, k: 2 }), `seed ${seed}`).toBe(isTwo);
-    const begins = earlierBegins(
+    const begins = shiftInvocations(
       effects.table,
       defined(register.times, 'the history has timestamps'),
       50,

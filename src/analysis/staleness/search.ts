@@ -1,5 +1,12 @@
 import { MISMATCH, NONE, READ, type Effects } from './effects.ts';
-import { BLIND_WRITES, OBSERVERS, Pending, readsOf, SPARE_WRITES, swapsOf } from './pending.ts';
+import {
+  BLIND_WRITES,
+  OBSERVERS,
+  PendingOperations,
+  readListId,
+  SPARE_WRITES,
+  casListId,
+} from './pending.ts';
 import type { Predecessors } from './session-order.ts';
 
 /**
@@ -41,7 +48,7 @@ export function hasLegalOrder(
   const { table, initial, valueCount, dependsOnState } = effects;
   if (budget.steps < table.size || (initial === NONE && dependsOnState)) return undefined;
   budget.steps -= table.size;
-  const pending = new Pending(effects);
+  const pending = new PendingOperations(effects);
   const values = Array.from({ length: valueCount }, (_, value) => value);
   const unwritten = values.filter((value) => pending.isIrreplaceable(value));
   // As an initial value, NONE stands for any value that no operation names.
@@ -75,7 +82,7 @@ interface Configuration {
 
 class Search {
   readonly #effects: Effects;
-  readonly #pending: Pending;
+  readonly #pending: PendingOperations;
   readonly #rules: ReadRules;
   readonly #budget: StepBudget;
   /** Configurations that lead to no legal order, by hash. */
@@ -87,7 +94,7 @@ class Search {
   /** Rank of the first completion of a pending operation. Only earlier invocations can be placed. */
   #frontier = 0;
 
-  constructor(effects: Effects, pending: Pending, rules: ReadRules, budget: StepBudget) {
+  constructor(effects: Effects, pending: PendingOperations, rules: ReadRules, budget: StepBudget) {
     this.#effects = effects;
     this.#pending = pending;
     this.#rules = rules;
@@ -147,8 +154,8 @@ class Search {
         if ((event & 1) === 1 && this.#pending.has(event >>> 1)) break;
         this.#budget.steps--;
       }
-      if (this.#current !== NONE) this.#placeLegal(readsOf(this.#current));
-      if (this.#previous !== NONE) this.#placeLegal(readsOf(this.#previous));
+      if (this.#current !== NONE) this.#placeLegal(readListId(this.#current));
+      if (this.#previous !== NONE) this.#placeLegal(readListId(this.#previous));
       this.#placeLegal(OBSERVERS);
       if (this.#trail === trail) return;
     }
@@ -187,12 +194,12 @@ class Search {
     const { table, written } = this.#effects;
     const untried: number[] = [];
     this.#addCandidates(BLIND_WRITES, untried);
-    if (this.#current !== NONE) this.#addCandidates(swapsOf(this.#current), untried);
+    if (this.#current !== NONE) this.#addCandidates(casListId(this.#current), untried);
     const spare = this.#pending.first(SPARE_WRITES);
     if (this.#isInvoked(spare) && this.#isUseful(written[spare] as number)) untried.push(spare);
     const deadline = (row: number): number => {
       const value = written[row] as number;
-      const read = value === NONE ? NONE : this.#pending.first(readsOf(value));
+      const read = value === NONE ? NONE : this.#pending.first(readListId(value));
       const end = table.return[row] as number;
       return read === NONE ? end : Math.min(end, table.return[read] as number);
     };
@@ -226,8 +233,8 @@ class Search {
   #isUseful(value: number): boolean {
     const pending = this.#pending;
     return (
-      pending.first(readsOf(value)) !== NONE ||
-      pending.first(swapsOf(value)) !== NONE ||
+      pending.first(readListId(value)) !== NONE ||
+      pending.first(casListId(value)) !== NONE ||
       this.#isInvoked(pending.first(OBSERVERS))
     );
   }

@@ -73,7 +73,7 @@ export function findPredecessors(
     isComplete &&= overlapping.length < OVERLAP_MAX;
     latest[session] = [...overlapping.slice(1 - OVERLAP_MAX), row];
   };
-  const tiedWith = tiesOf(table, sessions);
+  const tiedWith = makeTieFinder(table, sessions);
   let hasTies = false;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -104,7 +104,7 @@ const NO_TIES: readonly number[] = [];
  *
  * @returns a function that takes each row in order, and returns the rows that precede it in this way
  */
-function tiesOf(table: Table, sessions: Int32Array): (row: number) => readonly number[] {
+function makeTieFinder(table: Table, sessions: Int32Array): (row: number) => readonly number[] {
   const { invokeTime, returnTime, furtherProcesses } = table.columns;
   if (furtherProcesses === undefined) return () => NO_TIES;
   const pending: (readonly number[])[] = [];

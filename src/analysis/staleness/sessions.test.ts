@@ -7,7 +7,7 @@ import { measureStaleness } from './measure.ts';
 type Step = readonly [process: number, f: 'read' | 'write' | 'cas', value: Json];
 
 /** Returns the session guarantees that a sequential history violates. */
-function brokenBy(...steps: readonly Step[]): readonly string[] {
+function findViolatedGuarantees(...steps: readonly Step[]): readonly string[] {
   const events = steps.flatMap(([process, f, value], i) => [
     { process, f, value: f === 'read' ? null : value, type: 'invoke' as const, time: 20 * i },
     { process, f, value, type: 'ok' as const, time: 20 * i + 10 },
@@ -20,7 +20,9 @@ function brokenBy(...steps: readonly Step[]): readonly string[] {
 }
 
 test('a process that misses its own write violates read-your-writes', () => {
-  expect(brokenBy([1, 'write', 1], [2, 'write', 2], [2, 'read', 1])).toEqual(['readYourWrites']);
+  expect(findViolatedGuarantees([1, 'write', 1], [2, 'write', 2], [2, 'read', 1])).toEqual([
+    'readYourWrites',
+  ]);
 });
 
 test('a process that reads an older value after a newer one violates monotonic reads', () => {
@@ -28,15 +30,19 @@ test('a process that reads an older value after a newer one violates monotonic r
     [1, 'write', 1],
     [1, 'write', 2],
   ];
-  expect(brokenBy(...writes, [2, 'read', 2], [2, 'read', 1])).toEqual(['monotonicReads']);
+  expect(findViolatedGuarantees(...writes, [2, 'read', 2], [2, 'read', 1])).toEqual([
+    'monotonicReads',
+  ]);
 });
 
 test('stale reads by processes that saw no newer value violate no session guarantee', () => {
-  expect(brokenBy([1, 'write', 1], [1, 'write', 2], [2, 'read', 1], [3, 'read', 2])).toEqual([]);
+  expect(
+    findViolatedGuarantees([1, 'write', 1], [1, 'write', 2], [2, 'read', 1], [3, 'read', 2]),
+  ).toEqual([]);
 });
 
 test('a compare-and-set that finds the older of two writes by one process breaks monotonic writes', () => {
-  expect(brokenBy([1, 'write', 1], [1, 'write', 2], [2, 'cas', [1, 3]])).toEqual([
+  expect(findViolatedGuarantees([1, 'write', 1], [1, 'write', 2], [2, 'cas', [1, 3]])).toEqual([
     'monotonicWrites',
   ]);
 });
@@ -48,5 +54,5 @@ test('a compare-and-set that finds a value after its reader overwrote it violate
     [2, 'write', 2],
     [3, 'cas', [1, 3]],
   ];
-  expect(brokenBy(...steps)).toEqual(['writesFollowReads']);
+  expect(findViolatedGuarantees(...steps)).toEqual(['writesFollowReads']);
 });

@@ -94,7 +94,7 @@ export function findPossiblyInitialReads(
  * @param sessions - from `numberSessions`
  */
 export function countWriteViolations(
-  { table, count, kind, of, from, writer, shownAt }: Versions,
+  { table, count, kind, of, from, writer, confirmedAt }: Versions,
   sessions: Int32Array,
 ): { readonly monotonicWrites: number; readonly writesFollowReads: number } {
   const countAfter = (versionOf: (row: number) => number): number => {
@@ -110,12 +110,12 @@ export function countWriteViolations(
         const version = versionOf(row);
         if (version !== NONE) replacedAt[version] = Math.min(replacedAt[version] as number, next);
       } else if (kind[row] === WRITE && table.isCompleted(row)) {
-        nextWrite[session] = Math.min(next, shownAt[of[row] as number] as number);
+        nextWrite[session] = Math.min(next, confirmedAt[of[row] as number] as number);
       }
     }
     const isViolation = (found: number, version: number): boolean =>
       found !== NONE &&
-      shownAt[version] !== NEVER &&
+      confirmedAt[version] !== NEVER &&
       (replacedAt[found] as number) < (table.invoke[writer[version] as number] as number);
     return from.filter(isViolation).length;
   };

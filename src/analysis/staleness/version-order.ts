@@ -55,7 +55,7 @@ export class VersionOrder {
    * an unordered real-time predecessor only if the first other unordered chain is one.
    */
   isSatisfiable(): boolean {
-    const { shownAt, writer, table } = this.#versions;
+    const { confirmedAt, writer, table } = this.#versions;
     const { order, starts } = this.#chains;
     const count = starts.length - 1;
     const state = new Uint8Array(count);
@@ -79,7 +79,7 @@ export class VersionOrder {
       const other = chain === first ? second : first;
       if (other >= count) return NONE;
       const root = order[starts[other] as number] as number;
-      return (shownAt[root] as number) < (lastBegins[chain] as number) ? other : NONE;
+      return (confirmedAt[root] as number) < (lastBegins[chain] as number) ? other : NONE;
     };
     const stack: number[] = [];
     while (first < count) {

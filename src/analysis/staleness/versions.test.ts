@@ -5,7 +5,7 @@ import { measureStaleness, type Staleness } from './measure.ts';
 
 type Step = readonly [type: HistoryEvent['type'], process: number, f: string, value: Json];
 
-function measured(
+function measure(
   steps: readonly Step[],
   initial?: { readonly value: Json | undefined },
 ): Staleness {
@@ -30,7 +30,7 @@ const read = (process: number, value: Json): readonly Step[] => [
 ];
 
 test('reads of values that never existed are reported as corrupt, with a reason, and not as stale', () => {
-  const { corrupt, stale } = measured([
+  const { corrupt, stale } = measure([
     ...read(1, 7),
     ...read(1, 1),
     ...write(1, 1),
@@ -50,8 +50,8 @@ test('a read that may have returned an unknown initial value is not reported as 
     ...read(2, 5),
     ['ok', 1, 'write', 5],
   ];
-  expect(measured(steps).stale).toHaveLength(1);
-  const { stale, corrupt, delta, unmeasured } = measured(steps, { value: undefined });
+  expect(measure(steps).stale).toHaveLength(1);
+  const { stale, corrupt, delta, unmeasured } = measure(steps, { value: undefined });
   expect({ stale, corrupt, delta }).toEqual({
     stale: [],
     corrupt: [],
@@ -61,7 +61,7 @@ test('a read that may have returned an unknown initial value is not reported as 
 });
 
 test('an indeterminate write counts as an overwrite once a read has observed it', () => {
-  const { stale } = measured([
+  const { stale } = measure([
     ...write(1, 1),
     ['invoke', 2, 'write', 2],
     ['info', 2, 'write', 2],
@@ -74,7 +74,7 @@ test('an indeterminate write counts as an overwrite once a read has observed it'
 });
 
 test('neither of two concurrent writes makes a read of the other provably stale', () => {
-  const { stale, delta, k } = measured([
+  const { stale, delta, k } = measure([
     ['invoke', 1, 'write', 1],
     ['invoke', 2, 'write', 2],
     ['ok', 1, 'write', 1],
@@ -91,7 +91,7 @@ test('neither of two concurrent writes makes a read of the other provably stale'
 });
 
 test('a compare-and-set that overlaps the write it replaces counts as a newer version', () => {
-  const { stale } = measured([
+  const { stale } = measure([
     ['invoke', 2, 'cas', [1, 2]],
     ...write(1, 1),
     ['ok', 2, 'cas', [1, 2]],

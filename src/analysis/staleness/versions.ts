@@ -34,9 +34,9 @@ export interface Versions {
   /** Per version: the version that its compare-and-set expected; NONE for a plain write. */
   readonly from: Int32Array;
   /** Per version: the rank at which it is confirmed; NEVER if its write is unproven. */
-  readonly shownAt: Int32Array;
+  readonly confirmedAt: Int32Array;
   /** Per version: the row whose completion confirms it. */
-  readonly shownBy: Int32Array;
+  readonly confirmedBy: Int32Array;
   /** Per version: the number of operations invoked before it was confirmed. */
   readonly invokedBefore: Int32Array;
   /** Per row: the version that the operation wrote or read; NONE if that is unknown. */
@@ -120,9 +120,9 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
     }
   }
   corrupt.sort((a, b) => (returns[a.row] as number) - (returns[b.row] as number));
-  const shown = showings(table, { count, from, of });
+  const shown = findConfirmations(table, { count, from, of });
   const hasImpossibleValue =
-    corrupt.length > 0 || impossible.some((version) => shown.shownAt[version] !== NEVER);
+    corrupt.length > 0 || impossible.some((version) => shown.confirmedAt[version] !== NEVER);
   const common = { table, count, writer, value, from, of, kind };
   return { ...common, corrupt, notFound, unmeasured, isWhole, hasImpossibleValue, ...shown };
 }
@@ -152,14 +152,14 @@ function numberWrites({ table, kind, written, initial, valueCount, valueIds }: E
 }
 
 /** Finds the first completion that confirms each version. */
-function showings(
+function findConfirmations(
   { events }: Table,
   { count, from, of }: Pick<Versions, 'count' | 'from' | 'of'>,
-): Pick<Versions, 'shownAt' | 'shownBy' | 'invokedBefore'> {
-  const shownAt = new Int32Array(count).fill(NEVER);
-  const shownBy = new Int32Array(count).fill(NONE);
+): Pick<Versions, 'confirmedAt' | 'confirmedBy' | 'invokedBefore'> {
+  const confirmedAt = new Int32Array(count).fill(NEVER);
+  const confirmedBy = new Int32Array(count).fill(NONE);
   const invokedBefore = new Int32Array(count);
-  shownAt[INITIAL] = NONE;
+  confirmedAt[INITIAL] = NONE;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -171,13 +171,13 @@ function showings(
     // A compare-and-set that took effect also confirms the version that it expected, recursively.
     for (
       let version = of[row] as number;
-      version !== NONE && shownAt[version] === NEVER;
+      version !== NONE && confirmedAt[version] === NEVER;
       version = from[version] as number
     ) {
-      shownAt[version] = rank;
-      shownBy[version] = row;
+      confirmedAt[version] = rank;
+      confirmedBy[version] = row;
       invokedBefore[version] = invoked;
     }
   }
-  return { shownAt, shownBy, invokedBefore };
+  return { confirmedAt, confirmedBy, invokedBefore };
 }

@@ -1,4 +1,4 @@
-import type { Chains, Spans } from './chains.ts';
+import type { Chains, VersionSpans } from './chains.ts';
 import { NONE } from './effects.ts';
 import { INITIAL } from './versions.ts';
 
@@ -15,7 +15,7 @@ import { INITIAL } from './versions.ts';
  */
 export function isLinearizableByZones(
   chains: Chains,
-  spans: Spans,
+  spans: VersionSpans,
   readBegins: Int32Array,
 ): boolean {
   const { order, starts } = chains;
@@ -39,11 +39,11 @@ export function isLinearizableByZones(
     ends[chain] = firstEnd;
     begins[chain] = lastBegin;
   }
-  return areApart(ends, begins);
+  return areZonesCompatible(ends, begins);
 }
 
 /** Whether no zones conflict, given each zone's `f` (ascending) in `ends` and `s` in `begins`. */
-function areApart(ends: Float64Array, begins: Float64Array): boolean {
+function areZonesCompatible(ends: Float64Array, begins: Float64Array): boolean {
   // The forward zones so far are disjoint, so only the last one can reach the next zone.
   let heldFrom = -Infinity;
   let heldUntil = -Infinity;

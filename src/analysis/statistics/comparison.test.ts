@@ -3,14 +3,14 @@ import { makeRandom, type Random } from '../../lib/prng.ts';
 import { comparePairs, type Comparison, type Pair, pValueOfPairs } from './comparison.ts';
 
 /** Returns an approximately standard normal variate. */
-function scatter(random: Random): number {
+function drawNormal(random: Random): number {
   return Array.from({ length: 12 }, () => random.float()).reduce((sum, x) => sum + x, -6);
 }
 
 /** Draws pairs of log-normal measurements on a machine that gradually slows down. */
 function drawPairs(random: Random, count: number, ratio: number, spread: number): Pair[] {
   return Array.from({ length: count }, (_, i) => {
-    const run = (): number => (10 + i / 10) * Math.exp((spread / Math.SQRT2) * scatter(random));
+    const run = (): number => (10 + i / 10) * Math.exp((spread / Math.SQRT2) * drawNormal(random));
     return { base: run(), other: ratio * run() };
   });
 }
@@ -67,14 +67,15 @@ test('a large difference ends the comparison long before the target precision is
 
 test('the estimate of the remaining pairs is accurate to a factor of two', () => {
   const random = makeRandom(5);
-  const told: number[] = [];
+  const accuracies: number[] = [];
   for (let round = 0; round < 30; round++) {
     const pairs = drawPairs(random, 200, 1, 0.1);
     const early = comparePairs(pairs.slice(0, 15), { precision: 0.05 });
-    if (early.pairsLeft !== null) told.push((15 + early.pairsLeft) / measure(pairs, 0.05).pairs);
+    if (early.pairsLeft !== null)
+      accuracies.push((15 + early.pairsLeft) / measure(pairs, 0.05).pairs);
   }
-  expect(told).toHaveLength(30);
-  const median = told.toSorted((a, b) => a - b)[15];
+  expect(accuracies).toHaveLength(30);
+  const median = accuracies.toSorted((a, b) => a - b)[15];
   expect(median).toBeGreaterThan(0.5);
   expect(median).toBeLessThan(2);
 });

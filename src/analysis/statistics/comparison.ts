@@ -1,5 +1,10 @@
-import { chanceOfAnyLook, levelAt, LOOKS_MAX, strictnessFor } from './repeated-looks.ts';
-import { type Location, locate, signedRankPValue } from './signed-ranks.ts';
+import {
+  sequentialPValue,
+  levelAt,
+  INTERIM_ANALYSES_MAX,
+  firstLevelFor,
+} from './sequential-testing.ts';
+import { type CenterEstimate, estimateCenter, signedRankPValue } from './signed-ranks.ts';
 
 /** The value of a metric in two consecutive runs, one of each variant. */
 export interface Pair {
@@ -51,18 +56,18 @@ export interface Comparison {
  */
 export function comparePairs(pairs: readonly Pair[], options: ComparisonOptions): Comparison {
   const { precision, alpha = 0.05, floor = 0 } = options;
-  const ratios = pairs.slice(0, LOOKS_MAX).map((pair) => logRatio(pair, floor));
-  const level = levelAt(ratios.length, strictnessFor(alpha));
-  const found = locate(ratios, level);
+  const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
+  const level = levelAt(ratios.length, firstLevelFor(alpha));
+  const found = estimateCenter(ratios, level);
   if (found === undefined) {
     const nothing = { ratio: null, low: null, high: null, pairsLeft: null };
     return { pairs: pairs.length, ...nothing, answer: 'unknown', isDone: false };
   }
   const tolerance = Math.log1p(precision);
-  const answer = answerOf(found, tolerance);
+  const answer = classifyInterval(found, tolerance);
   const width = (found.high - found.low) / 2;
-  const wanted = widthWanted(found, answer, tolerance);
-  const isDone = (answer !== 'unknown' && width <= wanted) || pairs.length >= LOOKS_MAX;
+  const wanted = targetHalfWidth(found, answer, tolerance);
+  const isDone = (answer !== 'unknown' && width <= wanted) || pairs.length >= INTERIM_ANALYSES_MAX;
   return {
     pairs: pairs.length,
     ratio: Math.exp(found.estimate),
@@ -70,7 +75,7 @@ export function comparePairs(pairs: readonly Pair[], options: ComparisonOptions)
     high: Math.exp(found.high),
     answer,
     isDone,
-    pairsLeft: isDone ? 0 : pairsUntil(wanted, width, pairs.length),
+    pairsLeft: isDone ? 0 : estimatePairsLeft(wanted, width, pairs.length),
   };
 }
 
@@ -82,8 +87,8 @@ export function pValueOfPairs(
   pairs: readonly Pair[],
   { floor = 0 }: Pick<ComparisonOptions, 'floor'> = {},
 ): number {
-  const ratios = pairs.slice(0, LOOKS_MAX).map((pair) => logRatio(pair, floor));
-  return ratios.length === 0 ? 1 : chanceOfAnyLook(ratios.length, signedRankPValue(ratios));
+  const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
+  return ratios.length === 0 ? 1 : sequentialPValue(ratios.length, signedRankPValue(ratios));
 }
 
 /** Returns the smallest p-value attainable with this many pairs. */
@@ -101,7 +106,7 @@ function logRatio({ base, other }: Pair, floor: number): number {
   return ratio;
 }
 
-function answerOf({ low, high }: Location, tolerance: number): Comparison['answer'] {
+function classifyInterval({ low, high }: CenterEstimate, tolerance: number): Comparison['answer'] {
   if (low >= -tolerance && high <= tolerance) return 'same';
   if (low > 0) return 'greater';
   return high < 0 ? 'less' : 'unknown';
@@ -111,8 +116,8 @@ function answerOf({ low, high }: Location, tolerance: number): Comparison['answe
  * Returns the interval half-width at which the result will be conclusive, if the estimate stays
  * put.
  */
-function widthWanted(
-  { estimate }: Location,
+function targetHalfWidth(
+  { estimate }: CenterEstimate,
   answer: Comparison['answer'],
   tolerance: number,
 ): number {
@@ -128,7 +133,7 @@ function widthWanted(
  * Estimates the remaining pairs, given that an interval narrows with the square root of their
  * number.
  */
-function pairsUntil(wanted: number, width: number, pairs: number): number {
+function estimatePairsLeft(wanted: number, width: number, pairs: number): number {
   const total = Math.ceil(pairs * (width / wanted) ** 2);
-  return Math.max(1, Math.min(total, LOOKS_MAX) - pairs);
+  return Math.max(1, Math.min(total, INTERIM_ANALYSES_MAX) - pairs);
 }

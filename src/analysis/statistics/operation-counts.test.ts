@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { errorRateOf, sumCounts, Tally } from './operation-counts.ts';
+import { errorRateOf, sumCounts, OperationCounter } from './operation-counts.ts';
 
 function countErrors(messages: readonly string[]) {
-  const tally = new Tally(1000);
+  const tally = new OperationCounter(1000);
   for (const message of messages) tally.recordError(message, 1);
   return tally.counts();
 }
 
 test('an error counts as unanswered only if it took as long as the timeout', () => {
-  const tally = new Tally(1000);
+  const tally = new OperationCounter(1000);
   tally.recordSuccess();
   tally.recordError('overloaded', 900);
   tally.recordError('no answer', 999);

@@ -1,5 +1,5 @@
 import { formatPercent } from '../../lib/text.ts';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 
 /** A group of errors with the same outcome and the same message, ignoring numbers. */
 export interface ErrorKind {
@@ -57,13 +57,13 @@ const KIND_LENGTH_MAX = 120;
 const NUMBER = /(?<![\w.:-])([1-5]\d\d)(?![\w.])|\d+/g;
 
 export function sumCounts(all: readonly OperationCounts[]): OperationCounts {
-  const sum = new Tally(Infinity);
+  const sum = new OperationCounter(Infinity);
   for (const counts of all) sum.add(counts);
   return sum.counts();
 }
 
 /** Counts operations by outcome, and errors by kind, in constant memory. */
-export class Tally {
+export class OperationCounter {
   readonly #timeoutNs: number;
   readonly #kinds = new Map<string, ErrorKind>();
   #succeeded = 0;
@@ -84,7 +84,7 @@ export class Tally {
    */
   recordError(message: string, waitedNs: number): void {
     const isTimeout = waitedNs >= TIMEOUT_SHARE * this.#timeoutNs;
-    const kind = isTimeout ? 'timeout' : onOneLine(message.slice(0, KIND_LENGTH_MAX));
+    const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, KIND_LENGTH_MAX));
     this.recordErrors({
       outcome: isTimeout ? 'unanswered' : 'failed',
       kind,

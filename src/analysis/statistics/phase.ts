@@ -1,4 +1,4 @@
-import { joined, stretch } from './stretch.ts';
+import { mergeIntervals, makeInterval } from './time-interval.ts';
 
 /**
  * The phase of a run that an operation, from intended start to completion, is attributed to:
@@ -17,7 +17,7 @@ export const PHASES: readonly Phase[] = ['steady', 'fault', 'recovery'];
 export const RECOVERY_NS = 2_000_000_000;
 
 /** The interval during which a fault was active. */
-export interface FaultStretch {
+export interface FaultInterval {
   /** The fault's 0-based index in the plan. */
   readonly fault: number;
   /** The fault's kind and shape, such as `partition:leader-minority`. */
@@ -33,8 +33,8 @@ export type PhaseLengths = Readonly<Record<Phase, number>>;
 /** Tracks the active faults. Each change must be reported before the completions that follow it. */
 export class PhaseTracker {
   readonly recoveryNs: number;
-  readonly #stretches: FaultStretch[] = [];
-  #inForce = 0;
+  readonly #intervals: FaultInterval[] = [];
+  #activeFaults = 0;
   /** The time of the latest heal. */
   #healedNs = -Infinity;
 
@@ -43,17 +43,17 @@ export class PhaseTracker {
   }
 
   began(fault: number, name: string, timeNs: number): void {
-    this.#stretches.push({ fault, name, beganNs: timeNs, healedNs: null });
-    this.#inForce++;
+    this.#intervals.push({ fault, name, beganNs: timeNs, healedNs: null });
+    this.#activeFaults++;
   }
 
   /** Records a heal. Does nothing if the fault is not active. */
   healed(fault: number, timeNs: number): void {
-    const at = this.#stretches.findLastIndex((one) => one.fault === fault && one.healedNs === null);
-    const begun = this.#stretches[at];
-    if (begun === undefined) return;
-    this.#stretches[at] = { ...begun, healedNs: timeNs };
-    this.#inForce--;
+    const at = this.#intervals.findLastIndex((one) => one.fault === fault && one.healedNs === null);
+    const active = this.#intervals[at];
+    if (active === undefined) return;
+    this.#intervals[at] = { ...active, healedNs: timeNs };
+    this.#activeFaults--;
     this.#healedNs = timeNs;
   }
 
@@ -62,12 +62,12 @@ export class PhaseTracker {
    * the latest heal came after its start; all earlier faults healed before that.
    */
   phaseOf(intendedNs: number): Phase {
-    if (this.#inForce > 0 || intendedNs < this.#healedNs) return 'fault';
+    if (this.#activeFaults > 0 || intendedNs < this.#healedNs) return 'fault';
     return intendedNs < this.#healedNs + this.recoveryNs ? 'recovery' : 'steady';
   }
 
-  get stretches(): readonly FaultStretch[] {
-    return this.#stretches;
+  get intervals(): readonly FaultInterval[] {
+    return this.#intervals;
   }
 }
 
@@ -79,17 +79,17 @@ export interface PhaseBounds {
 
 /** Divides the time from `startNs` to `endNs` among the phases. */
 export function phaseLengths(
-  stretches: readonly FaultStretch[],
+  intervals: readonly FaultInterval[],
   { startNs, endNs, recoveryNs }: PhaseBounds,
 ): PhaseLengths {
   const clip = (timeNs: number): number => Math.min(Math.max(timeNs, startNs), endNs);
-  const inForce = joined(
-    stretches.map(({ beganNs, healedNs }) => stretch(beganNs, healedNs ?? Infinity)),
+  const active = mergeIntervals(
+    intervals.map(({ beganNs, healedNs }) => makeInterval(beganNs, healedNs ?? Infinity)),
   );
   let fault = 0;
   let recovery = 0;
-  for (const [i, one] of inForce.entries()) {
-    const nextNs = inForce[i + 1]?.startNs ?? Infinity;
+  for (const [i, one] of active.entries()) {
+    const nextNs = active[i + 1]?.startNs ?? Infinity;
     fault += clip(one.endNs) - clip(one.startNs);
     recovery += clip(Math.min(one.endNs + recoveryNs, nextNs)) - clip(one.endNs);
   }

@@ -1,5 +1,5 @@
 /** A binomial sample: `count` occurrences in `of` runs. */
-export interface Observed {
+export interface BinomialSample {
   readonly count: number;
   readonly of: number;
 }
@@ -9,35 +9,35 @@ export interface Observed {
  *
  * @see Clopper & Pearson 1934, The use of confidence or fiducial limits
  */
-export function shareAtMost({ count, of }: Observed, confidence = 0.95): number {
-  check({ count, of });
+export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): number {
+  validateSample({ count, of });
   if (count === of) return 1;
   // The probability of so few occurrences decreases as the proportion grows.
-  return whereTrueEnds((share) => chanceOfAtMost({ count, of }, share) > 1 - confidence);
+  return bisect((share) => binomialCdf({ count, of }, share) > 1 - confidence);
 }
 
 /** Returns the one-sided lower confidence bound of a proportion. */
-export function shareAtLeast({ count, of }: Observed, confidence = 0.95): number {
+export function shareAtLeast({ count, of }: BinomialSample, confidence = 0.95): number {
   return 1 - shareAtMost({ count: of - count, of }, confidence);
 }
 
 /** Returns the two-sided Clopper-Pearson confidence interval of a proportion. */
 export function shareInterval(
-  observed: Observed,
+  observed: BinomialSample,
   confidence = 0.95,
 ): { readonly low: number; readonly high: number } {
   const each = (1 + confidence) / 2;
   return { low: shareAtLeast(observed, each), high: shareAtMost(observed, each) };
 }
 
-function check({ count, of }: Observed): void {
+function validateSample({ count, of }: BinomialSample): void {
   if (!(Number.isInteger(count) && Number.isInteger(of) && 0 <= count && count <= of)) {
     throw new RangeError(`${count} of ${of} is not a valid proportion`);
   }
 }
 
 /** Bisects [0, 1] to machine precision for the point at which `is` changes from true to false. */
-function whereTrueEnds(is: (share: number) => boolean): number {
+function bisect(is: (share: number) => boolean): number {
   let [low, high] = [0, 1];
   for (let i = 0; i < 60; i++) {
     const middle = (low + high) / 2;
@@ -48,7 +48,7 @@ function whereTrueEnds(is: (share: number) => boolean): number {
 }
 
 /** The binomial distribution function. Terms are computed as logarithms to avoid underflow. */
-function chanceOfAtMost({ count, of }: Observed, share: number): number {
+function binomialCdf({ count, of }: BinomialSample, share: number): number {
   let term = of * Math.log1p(-share);
   let chance = Math.exp(term);
   for (let i = 1; i <= count; i++) {

@@ -24,7 +24,7 @@ export function okRatio(counts: OutcomeCounts): number | null {
 }
 
 /** Builds one latency row per outcome and one per outcome and phase, skipping empty ones. */
-export function rowsOf(
+export function buildLatencyRows(
   f: string,
   histograms: FunctionHistograms,
   { startNs, endNs, phaseNs }: Span,
@@ -37,14 +37,19 @@ export function rowsOf(
       const histogram = histograms(outcome, phase);
       if (histogram === undefined || histogram.count === 0) continue;
       all.merge(histogram);
-      phases.push({ phase, ...rowOf(f, outcome, histogram, phaseNs[phase]) });
+      phases.push({ phase, ...makeLatencyRow(f, outcome, histogram, phaseNs[phase]) });
     }
-    if (all.count > 0) rows.push(rowOf(f, outcome, all, endNs - startNs));
+    if (all.count > 0) rows.push(makeLatencyRow(f, outcome, all, endNs - startNs));
   }
   return { rows, phases };
 }
 
-function rowOf(f: string, outcome: Outcome, histogram: LatencyHistogram, ns: number): LatencyRow {
+function makeLatencyRow(
+  f: string,
+  outcome: Outcome,
+  histogram: LatencyHistogram,
+  ns: number,
+): LatencyRow {
   return {
     f,
     outcome,

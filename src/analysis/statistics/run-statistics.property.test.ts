@@ -3,14 +3,20 @@ import { expect, test } from 'vitest';
 import { OUTCOMES } from './outcome.ts';
 import { type Phase, phaseLengths, PHASES, PhaseTracker } from './phase.ts';
 import { RunStatistics } from './run-statistics.ts';
-import { drawnRuns, faultsOf, operationsOf, recorded, START_NS } from './testing/drawn-run.ts';
+import {
+  arbitraryRuns,
+  faultsOf,
+  operationsOf,
+  recordRun,
+  START_NS,
+} from './testing/generated-run.ts';
 
 const RECOVERY_NS = 900_000_000;
 
 test('recorded counts, rates and ratios match a direct computation over all operations', () => {
   fc.assert(
-    fc.property(drawnRuns, (run) => {
-      const statistics = recorded(run);
+    fc.property(arbitraryRuns, (run) => {
+      const statistics = recordRun(run);
       const snapshot = statistics.snapshot(run.endNs);
       const all = operationsOf(run);
       const ok = all.filter((one) => one.outcome === 'ok');
@@ -38,8 +44,8 @@ test('recorded counts, rates and ratios match a direct computation over all oper
 
 test('an operation is attributed to the most severe phase that it overlaps', () => {
   fc.assert(
-    fc.property(drawnRuns, (run) => {
-      const statistics = recorded(run, { recoveryNs: RECOVERY_NS });
+    fc.property(arbitraryRuns, (run) => {
+      const statistics = recordRun(run, { recoveryNs: RECOVERY_NS });
       const faults = faultsOf(run);
       const phaseOf = (intendedNs: number, completedNs: number): Phase => {
         const isTouched = (beganNs: number, endNs: number): boolean =>
@@ -72,8 +78,8 @@ test('an operation is attributed to the most severe phase that it overlaps', () 
 
 test('the per-phase latency rows of a function and outcome add up to its total row', () => {
   fc.assert(
-    fc.property(drawnRuns, (run) => {
-      const { rows, phases } = recorded(run).snapshot(run.endNs);
+    fc.property(arbitraryRuns, (run) => {
+      const { rows, phases } = recordRun(run).snapshot(run.endNs);
       for (const { f, outcome, latency } of rows) {
         const parts = phases.filter((row) => row.f === f && row.outcome === outcome);
         expect(parts.reduce((sum, row) => sum + row.latency.count, 0)).toBe(latency.count);
@@ -109,7 +115,7 @@ test("the throughput of a phase is computed from that phase's duration only", ()
 
 test("the phase lengths partition the run's duration", () => {
   fc.assert(
-    fc.property(drawnRuns, fc.integer({ min: 0, max: 3_000_000_000 }), (run, recoveryNs) => {
+    fc.property(arbitraryRuns, fc.integer({ min: 0, max: 3_000_000_000 }), (run, recoveryNs) => {
       const faults = faultsOf(run);
       const { endNs } = run;
       const edges = faults.flatMap(({ beganNs, healedNs }) =>
@@ -151,7 +157,7 @@ test('with overlapping faults, the fault phase lasts until the last fault heals'
     'steady',
   ]);
   const bounds = { startNs: 0, endNs: 1_000, recoveryNs: 10 };
-  expect(phaseLengths(phases.stretches, bounds)).toEqual({
+  expect(phaseLengths(phases.intervals, bounds)).toEqual({
     steady: 790,
     fault: 200,
     recovery: 10,

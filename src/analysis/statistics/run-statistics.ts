@@ -1,16 +1,16 @@
 import { LatencyHistogram } from './latency.ts';
 import { addCounts, type Outcome, type OutcomeCounts } from './outcome.ts';
 import { type Phase, phaseLengths, type PhaseLengths, PhaseTracker } from './phase.ts';
-import { functionSummary, okRatio, perSecond, rowsOf } from './rows.ts';
+import { functionSummary, okRatio, perSecond, buildLatencyRows } from './rows.ts';
 import {
   FunctionSeries,
-  intervalFor,
+  chooseIntervalNs,
   type SeriesBounds,
   SERIES_BOUNDS,
-  seriesOf,
+  buildSeries,
 } from './series.ts';
 import { type RunStatisticsSnapshot, STATISTICS_SCHEMA } from './snapshot.ts';
-import { UnavailabilityWatch } from './unavailability.ts';
+import { UnavailabilityTracker } from './unavailability.ts';
 
 export type { Outcome, OutcomeCounts } from './outcome.ts';
 export type { Phase, PhaseLengths } from './phase.ts';
@@ -30,7 +30,7 @@ export interface Measurement {
   readonly completedNs: number;
 }
 
-export interface StatisticsParts {
+export interface StatisticsOptions {
   /** The time at which the clients started. */
   readonly startNs: number;
   /** Tracks the injected faults. If omitted, the entire run is steady. */
@@ -44,15 +44,15 @@ export class RunStatistics {
   readonly #phases: PhaseTracker;
   readonly #seriesBounds: SeriesBounds;
   readonly #functions = new Map<string, FunctionStatistics>();
-  readonly #all: UnavailabilityWatch;
-  readonly #mutations: UnavailabilityWatch;
+  readonly #all: UnavailabilityTracker;
+  readonly #mutations: UnavailabilityTracker;
 
-  constructor({ startNs, phases, seriesBounds = SERIES_BOUNDS }: StatisticsParts) {
+  constructor({ startNs, phases, seriesBounds = SERIES_BOUNDS }: StatisticsOptions) {
     this.#startNs = startNs;
     this.#phases = phases ?? new PhaseTracker();
     this.#seriesBounds = seriesBounds;
-    this.#all = new UnavailabilityWatch(startNs);
-    this.#mutations = new UnavailabilityWatch(startNs);
+    this.#all = new UnavailabilityTracker(startNs);
+    this.#mutations = new UnavailabilityTracker(startNs);
   }
 
   record(measurement: Measurement): void {
@@ -80,21 +80,23 @@ export class RunStatistics {
 
   /** Returns the time spent in each phase until `endNs`. */
   phaseNs(endNs: number): PhaseLengths {
-    const { stretches, recoveryNs } = this.#phases;
-    return phaseLengths(stretches, { startNs: this.#startNs, endNs, recoveryNs });
+    const { intervals, recoveryNs } = this.#phases;
+    return phaseLengths(intervals, { startNs: this.#startNs, endNs, recoveryNs });
   }
 
   /** @param endNs - the time at which the clients stopped, which ends all rates and intervals */
   snapshot(endNs: number): RunStatisticsSnapshot {
-    const { stretches, recoveryNs } = this.#phases;
+    const { intervals, recoveryNs } = this.#phases;
     const startNs = this.#startNs;
     const span = { startNs, endNs, phaseNs: this.phaseNs(endNs) };
     const functions = [...this.#functions.entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
-    const rows = functions.map(([f, one]) => rowsOf(f, one.histogram.bind(one), span));
-    const intervalNs = intervalFor(span, this.#seriesBounds);
+    const rows = functions.map(([f, one]) => buildLatencyRows(f, one.histogram.bind(one), span));
+    const intervalNs = chooseIntervalNs(span, this.#seriesBounds);
     const cells = functions.map(([f, one]) => [f, one.series.cells(intervalNs)] as const);
-    const all = this.#all.snapshot(endNs, stretches);
-    const mutations = this.#mutations.isAsked ? this.#mutations.snapshot(endNs, stretches) : null;
+    const all = this.#all.snapshot(endNs, intervals);
+    const mutations = this.#mutations.hasOperations
+      ? this.#mutations.snapshot(endNs, intervals)
+      : null;
     const operations = this.counts;
     return {
       schema: STATISTICS_SCHEMA,
@@ -104,14 +106,14 @@ export class RunStatistics {
       okPerSecond: perSecond(operations.ok, endNs - startNs),
       okRatio: okRatio(operations),
       functions: functions.map(([f, one]) =>
-        functionSummary(f, one.counts, one.watch.snapshot(endNs, stretches), span),
+        functionSummary(f, one.counts, one.watch.snapshot(endNs, intervals), span),
       ),
       rows: rows.flatMap((one) => one.rows),
       phases: rows.flatMap((one) => one.phases),
       phaseNs: span.phaseNs,
-      faultStretches: [...stretches],
+      faultStretches: [...intervals],
       recoveryNs,
-      series: seriesOf(new Map(cells), span, intervalNs),
+      series: buildSeries(new Map(cells), span, intervalNs),
       unavailability: all.longest,
       mutationUnavailability: mutations?.longest ?? null,
       unavailabilityWindows: { all, mutations },
@@ -130,12 +132,12 @@ export class RunStatistics {
 class FunctionStatistics {
   readonly counts: Record<Outcome, number> = { ok: 0, fail: 0, info: 0 };
   readonly series: FunctionSeries;
-  readonly watch: UnavailabilityWatch;
+  readonly watch: UnavailabilityTracker;
   readonly #histograms: Record<Outcome, Partial<Record<Phase, LatencyHistogram>>>;
 
   constructor(startNs: number, seriesBounds: SeriesBounds) {
     this.series = new FunctionSeries(seriesBounds);
-    this.watch = new UnavailabilityWatch(startNs);
+    this.watch = new UnavailabilityTracker(startNs);
     this.#histograms = { ok: {}, fail: {}, info: {} };
   }
 

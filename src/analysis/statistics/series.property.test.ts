@@ -3,20 +3,20 @@ import { expect, test } from 'vitest';
 import {
   decodeCounts,
   encodeCounts,
-  LatencyCells,
+  IntervalHistogram,
   mergeCounts,
   quantileNs,
-} from './latency-cells.ts';
-import { FunctionSeries, intervalFor, SERIES_BOUNDS } from './series.ts';
-import { drawnRuns, operationsOf, recorded, START_NS } from './testing/drawn-run.ts';
+} from './interval-histogram.ts';
+import { FunctionSeries, chooseIntervalNs, SERIES_BOUNDS } from './series.ts';
+import { arbitraryRuns, operationsOf, recordRun, START_NS } from './testing/generated-run.ts';
 
 const latencies = fc.array(
   fc.oneof(fc.integer({ min: 0, max: 2_000_000 }), fc.integer({ min: 0, max: 4e12 })),
   { minLength: 1, maxLength: 200 },
 );
 
-function cellsOf(values: readonly number[]) {
-  const cells = new LatencyCells();
+function recordLatencies(values: readonly number[]) {
+  const cells = new IntervalHistogram();
   for (const value of values) cells.record(value);
   return cells;
 }
@@ -27,7 +27,7 @@ test('interval quantiles match the exact values to two digits and never exceed t
       const sorted = values.toSorted((a, b) => a - b);
       const expected = sorted[Math.max(0, Math.ceil(fraction * sorted.length) - 1)] ?? 0;
       const maxNs = sorted.at(-1) ?? 0;
-      const actual = quantileNs(cellsOf(values).sparse(), fraction, maxNs);
+      const actual = quantileNs(recordLatencies(values).sparse(), fraction, maxNs);
       expect(actual).toBeLessThanOrEqual(maxNs);
       expect(Math.abs(actual - expected)).toBeLessThanOrEqual(expected * 0.008 + 1_000);
     }),
@@ -37,8 +37,8 @@ test('interval quantiles match the exact values to two digits and never exceed t
 test('merging sparse counts equals recording all values, and encoding them round-trips', () => {
   fc.assert(
     fc.property(latencies, latencies, (a, b) => {
-      const [left, right] = [cellsOf(a).sparse(), cellsOf(b).sparse()];
-      const whole = cellsOf([...a, ...b]).sparse();
+      const [left, right] = [recordLatencies(a).sparse(), recordLatencies(b).sparse()];
+      const whole = recordLatencies([...a, ...b]).sparse();
       expect(mergeCounts(left, right)).toEqual(whole);
       expect(mergeCounts(right, left)).toEqual(whole);
       expect(decodeCounts(encodeCounts(whole))).toEqual(whole);
@@ -47,20 +47,20 @@ test('merging sparse counts equals recording all values, and encoding them round
 });
 
 test('a reset interval histogram is empty and reusable', () => {
-  const cells = cellsOf([1e6, 5e9]);
+  const cells = recordLatencies([1e6, 5e9]);
   cells.reset();
   expect(cells.sparse()).toHaveLength(0);
   cells.record(2e6);
-  expect(cells.sparse()).toEqual(cellsOf([2e6]).sparse());
+  expect(cells.sparse()).toEqual(recordLatencies([2e6]).sparse());
 });
 
 test.each([3, 4, 9, 3_600])(
   'a series limited to %d intervals doubles their length only as needed and keeps exact counts',
   (intervalsMax) => {
     fc.assert(
-      fc.property(drawnRuns, (run) => {
+      fc.property(arbitraryRuns, (run) => {
         const seriesBounds = { intervalNs: 1_000_000_000, intervalsMax };
-        const { series } = recorded(run, { seriesBounds }).snapshot(run.endNs);
+        const { series } = recordRun(run, { seriesBounds }).snapshot(run.endNs);
         const { intervalNs, points } = series;
         const starts = [...new Set(points.map(({ startNs }) => startNs))];
         expect(starts.length).toBeLessThanOrEqual(intervalsMax);
@@ -83,7 +83,7 @@ test.each([3, 4, 9, 3_600])(
           expect([point.ok, point.fail, point.info]).toEqual([of('ok'), of('fail'), of('info')]);
           const latencies = ok.map((one) => one.completedNs - one.intendedNs);
           expect(point.maxNs).toBe(Math.max(0, ...latencies));
-          expect(decodeCounts(point.histogram)).toEqual(cellsOf(latencies).sparse());
+          expect(decodeCounts(point.histogram)).toEqual(recordLatencies(latencies).sparse());
         }
       }),
       { numRuns: 15 },
@@ -96,7 +96,7 @@ test('the series of a month-long run fits in 3,600 intervals without losing oper
   const endNs = 30 * 24 * 3_600e9;
   const operations = 50_000;
   for (let i = 1; i <= operations; i++) series.record('ok', (endNs / operations) * i, i * 1_000);
-  const intervalNs = intervalFor({ startNs: 0, endNs });
+  const intervalNs = chooseIntervalNs({ startNs: 0, endNs });
   const cells = series.cells(intervalNs);
   expect(cells.length).toBeLessThanOrEqual(SERIES_BOUNDS.intervalsMax);
   expect(cells.reduce((sum, cell) => sum + cell.ok, 0)).toBe(operations);

@@ -1,11 +1,11 @@
 import {
   encodeCounts,
-  LatencyCells,
+  IntervalHistogram,
   mergeCounts,
   NO_COUNTS,
   quantileNs,
   type SparseCounts,
-} from './latency-cells.ts';
+} from './interval-histogram.ts';
 import type { Outcome } from './outcome.ts';
 
 /** The outcomes and latencies of one function's operations that completed in one interval. */
@@ -45,7 +45,7 @@ export interface SeriesBounds {
 export const SERIES_BOUNDS: SeriesBounds = { intervalNs: 1_000_000_000, intervalsMax: 3_600 };
 
 /** The counts and latencies of one function in one non-empty interval. */
-export interface SeriesCell {
+export interface SeriesBucket {
   /** The start of the interval, in interval lengths since the run began. */
   readonly index: number;
   ok: number;
@@ -60,12 +60,12 @@ export interface SeriesCell {
  */
 export class FunctionSeries {
   readonly #intervalsMax: number;
-  readonly #latencies = new LatencyCells();
+  readonly #latencies = new IntervalHistogram();
   #intervalNs: number;
   /** The finished intervals in time order, omitting those without a completion. */
-  #cells: SeriesCell[] = [];
+  #buckets: SeriesBucket[] = [];
   /** The current interval, whose latencies are still in `#latencies`. */
-  #open: SeriesCell = emptyCell(0);
+  #open: SeriesBucket = emptyBucket(0);
   #openEndNs: number;
 
   constructor({ intervalNs, intervalsMax }: SeriesBounds = SERIES_BOUNDS) {
@@ -85,38 +85,38 @@ export class FunctionSeries {
   }
 
   /** Returns all intervals, merged to the length that `chooseIntervalNs` chose for the run. */
-  cells(intervalNs: number): SeriesCell[] {
+  cells(intervalNs: number): SeriesBucket[] {
     const open = { ...this.#open, latency: this.#latencies.sparse() };
-    return coarser([...this.#cells, open], intervalNs / this.#intervalNs);
+    return coarsen([...this.#buckets, open], intervalNs / this.#intervalNs);
   }
 
   #openAt(timeNs: number): void {
     this.#open.latency = this.#latencies.sparse();
     this.#latencies.reset();
-    append(this.#cells, this.#open);
-    if (this.#cells.length > this.#intervalsMax) {
-      this.#cells = coarser(this.#cells, 2);
+    append(this.#buckets, this.#open);
+    if (this.#buckets.length > this.#intervalsMax) {
+      this.#buckets = coarsen(this.#buckets, 2);
       this.#intervalNs *= 2;
     }
     const index = Math.floor(timeNs / this.#intervalNs);
-    this.#open = emptyCell(index);
+    this.#open = emptyBucket(index);
     this.#openEndNs = (index + 1) * this.#intervalNs;
   }
 }
 
-function emptyCell(index: number): SeriesCell {
+function emptyBucket(index: number): SeriesBucket {
   return { index, ok: 0, fail: 0, info: 0, maxNs: 0, latency: NO_COUNTS };
 }
 
 /** Appends a bucket, or adds it to the last one if they share an interval. Skips empty buckets. */
-function append(cells: SeriesCell[], cell: SeriesCell): void {
-  if (cell.ok + cell.fail + cell.info === 0) return;
+function append(cells: SeriesBucket[], bucket: SeriesBucket): void {
+  if (bucket.ok + bucket.fail + bucket.info === 0) return;
   const last = cells.at(-1);
-  if (last?.index === cell.index) cells[cells.length - 1] = sum(last, cell);
-  else cells.push(cell);
+  if (last?.index === bucket.index) cells[cells.length - 1] = addBuckets(last, bucket);
+  else cells.push(bucket);
 }
 
-function sum(a: SeriesCell, b: SeriesCell): SeriesCell {
+function addBuckets(a: SeriesBucket, b: SeriesBucket): SeriesBucket {
   return {
     index: a.index,
     ok: a.ok + b.ok,
@@ -128,53 +128,56 @@ function sum(a: SeriesCell, b: SeriesCell): SeriesCell {
 }
 
 /** Merges buckets into intervals that are `factor` times as long. */
-function coarser(cells: readonly SeriesCell[], factor: number): SeriesCell[] {
-  const all: SeriesCell[] = [];
-  for (const cell of cells) append(all, { ...cell, index: Math.floor(cell.index / factor) });
+function coarsen(cells: readonly SeriesBucket[], factor: number): SeriesBucket[] {
+  const all: SeriesBucket[] = [];
+  for (const bucket of cells) append(all, { ...bucket, index: Math.floor(bucket.index / factor) });
   return all;
 }
 
 /** Returns the shortest interval length at which the run spans at most `intervalsMax` intervals. */
-export function intervalFor(
+export function chooseIntervalNs(
   run: { readonly startNs: number; readonly endNs: number },
   { intervalNs, intervalsMax }: SeriesBounds = SERIES_BOUNDS,
 ): number {
   let chosenNs = intervalNs;
   for (;;) {
-    const { firstIndex, lastIndex } = touched(run, chosenNs);
+    const { firstIndex, lastIndex } = findIntervalRange(run, chosenNs);
     if (lastIndex - firstIndex < intervalsMax) return chosenNs;
     chosenNs *= 2;
   }
 }
 
 /** Returns the first and last interval of a run. The last one includes a completion at `endNs`. */
-function touched(run: { readonly startNs: number; readonly endNs: number }, intervalNs: number) {
+function findIntervalRange(
+  run: { readonly startNs: number; readonly endNs: number },
+  intervalNs: number,
+) {
   const firstIndex = Math.floor(run.startNs / intervalNs);
   return { firstIndex, lastIndex: Math.max(firstIndex, Math.floor(run.endNs / intervalNs)) };
 }
 
 /** @param cells - the buckets of each function, all with the length `intervalNs` */
-export function seriesOf(
-  cells: ReadonlyMap<string, readonly SeriesCell[]>,
+export function buildSeries(
+  cells: ReadonlyMap<string, readonly SeriesBucket[]>,
   run: { readonly startNs: number; readonly endNs: number },
   intervalNs: number,
 ): SeriesSnapshot {
-  const { firstIndex, lastIndex } = touched(run, intervalNs);
+  const { firstIndex, lastIndex } = findIntervalRange(run, intervalNs);
   const functions = [...cells.keys()].toSorted();
   const byIndex = new Map(
-    functions.map((f) => [f, new Map(cells.get(f)?.map((cell) => [cell.index, cell]))]),
+    functions.map((f) => [f, new Map(cells.get(f)?.map((bucket) => [bucket.index, bucket]))]),
   );
   const points: SeriesPoint[] = [];
   for (let index = firstIndex; index <= lastIndex; index++) {
     for (const f of functions) {
-      points.push(pointOf(f, byIndex.get(f)?.get(index) ?? emptyCell(index), intervalNs));
+      points.push(toSeriesPoint(f, byIndex.get(f)?.get(index) ?? emptyBucket(index), intervalNs));
     }
   }
   return { intervalNs, points };
 }
 
-function pointOf(f: string, cell: SeriesCell, intervalNs: number): SeriesPoint {
-  const { index, ok, fail, info, maxNs, latency } = cell;
+function toSeriesPoint(f: string, bucket: SeriesBucket, intervalNs: number): SeriesPoint {
+  const { index, ok, fail, info, maxNs, latency } = bucket;
   return {
     startNs: index * intervalNs,
     f,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
-import { locate, rejectedSum, signedRankPValue } from './signed-ranks.ts';
+import { estimateCenter, criticalRankSum, signedRankPValue } from './signed-ranks.ts';
 
 /** Paired differences on the Hamilton depression scale, from R's help for wilcox.test. */
 const DEPRESSION = [0.952, -0.147, 1.022, 0.43, 0.62, 0.59, 0.49, -0.08, 0.01];
@@ -20,17 +20,17 @@ test.each([
   },
 ])("the signed-rank p-value, estimate and interval match R's wilcox.test: $name", (known) => {
   expect(signedRankPValue(known.values)).toBeCloseTo(known.p, 8);
-  const { estimate, low, high } = locate(known.values, known.level) ?? {};
+  const { estimate, low, high } = estimateCenter(known.values, known.level) ?? {};
   [estimate, low, high].forEach((value, i) => expect(value).toBeCloseTo(known.at[i] ?? NaN, 8));
 });
 
 test("critical rank sums match R's qsignrank, and the normal approximation is slightly conservative", () => {
-  expect([0.005, 0.001, 0.05].map((level) => rejectedSum(60, level))).toEqual([537, 476, 648]);
-  expect(rejectedSum(9, 0.005)).toBe(0);
-  expect(rejectedSum(9, 0.001)).toBeUndefined();
+  expect([0.005, 0.001, 0.05].map((level) => criticalRankSum(60, level))).toEqual([537, 476, 648]);
+  expect(criticalRankSum(9, 0.005)).toBe(0);
+  expect(criticalRankSum(9, 0.001)).toBeUndefined();
   const exact = [1714, 1578, 1955];
   [0.005, 0.001, 0.05].forEach((level, i) => {
-    const tooStrict = (exact[i] ?? NaN) - (rejectedSum(100, level) ?? NaN);
+    const tooStrict = (exact[i] ?? NaN) - (criticalRankSum(100, level) ?? NaN);
     expect(tooStrict).toBeGreaterThanOrEqual(0);
     expect(tooStrict).toBeLessThan(12);
   });
@@ -58,7 +58,7 @@ test('the confidence interval contains exactly the centers that the signed-rank 
   const random = makeRandom(4);
   for (const count of [9, 25, 70]) {
     const values = Array.from({ length: count }, () => random.float() ** 2);
-    const { low = NaN, high = NaN } = locate(values, 0.01) ?? {};
+    const { low = NaN, high = NaN } = estimateCenter(values, 0.01) ?? {};
     const pValueAt = (centre: number): number =>
       signedRankPValue(values.map((value) => value - centre));
     expect(pValueAt(low - 1e-9)).toBeLessThanOrEqual(0.01);
@@ -70,5 +70,9 @@ test('the confidence interval contains exactly the centers that the signed-rank 
 
 test('all-zero differences give a p-value of 1 and the interval [0, 0]', () => {
   expect(signedRankPValue([0, 0, 0, 0, 0, 0, 0, 0, 0])).toBe(1);
-  expect(locate([0, 0, 0, 0, 0, 0, 0, 0, 0], 0.01)).toEqual({ estimate: 0, low: 0, high: 0 });
+  expect(estimateCenter([0, 0, 0, 0, 0, 0, 0, 0, 0], 0.01)).toEqual({
+    estimate: 0,
+    low: 0,
+    high: 0,
+  });
 });

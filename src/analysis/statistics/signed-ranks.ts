@@ -4,7 +4,7 @@ import { upperTail } from './normal-tail.ts';
 const EXACT_MAX = 60;
 
 /** A point estimate of a distribution's center, with its confidence interval. */
-export interface Location {
+export interface CenterEstimate {
   readonly estimate: number;
   readonly low: number;
   readonly high: number;
@@ -18,10 +18,13 @@ export interface Location {
  * @returns undefined if the sample is too small for this level
  * @see Hollander & Wolfe 1973, Nonparametric Statistical Methods, §3.2 and §3.3
  */
-export function locate(values: readonly number[], level: number): Location | undefined {
-  const rejected = rejectedSum(values.length, level);
+export function estimateCenter(
+  values: readonly number[],
+  level: number,
+): CenterEstimate | undefined {
+  const rejected = criticalRankSum(values.length, level);
   if (rejected === undefined) return undefined;
-  const means = meansOfTwo(values);
+  const means = walshAverages(values);
   const count = means.length;
   const at = (i: number): number => means[i] ?? NaN;
   return {
@@ -32,27 +35,28 @@ export function locate(values: readonly number[], level: number): Location | und
 }
 
 /** Returns the largest rank sum that a two-sided test rejects at this level; undefined if none. */
-export function rejectedSum(count: number, level: number): number | undefined {
-  const found = count <= EXACT_MAX ? exactSum(count, level) : normalSum(count, level);
+export function criticalRankSum(count: number, level: number): number | undefined {
+  const found =
+    count <= EXACT_MAX ? exactCriticalSum(count, level) : approximateCriticalSum(count, level);
   return found < 0 ? undefined : found;
 }
 
 /** Returns the two-sided p-value of the Wilcoxon signed-rank test for a center of 0. */
 export function signedRankPValue(values: readonly number[]): number {
   const count = values.length;
-  const means = meansOfTwo(values);
+  const means = walshAverages(values);
   // Each positive Walsh average adds 1 to the positive rank sum; a zero counts for both sums.
   const above = means.reduce((sum, mean) => sum + (mean >= 0 ? 1 : 0), 0);
   const below = means.reduce((sum, mean) => sum + (mean <= 0 ? 1 : 0), 0);
   const smaller = Math.min(above, below);
-  if (count > EXACT_MAX) return Math.min(1, 2 * upperTail(-deviation(count, smaller)));
+  if (count > EXACT_MAX) return Math.min(1, 2 * upperTail(-zScore(count, smaller)));
   let sum = 0;
-  for (const share of sharesOfSums(count).subarray(0, smaller + 1)) sum += share;
+  for (const share of rankSumDistribution(count).subarray(0, smaller + 1)) sum += share;
   return Math.min(1, 2 * sum);
 }
 
 /** Returns the Walsh averages in ascending order: the mean of every pair, including self-pairs. */
-function meansOfTwo(values: readonly number[]): Float64Array {
+function walshAverages(values: readonly number[]): Float64Array {
   const means = new Float64Array((values.length * (values.length + 1)) / 2);
   let next = 0;
   values.forEach((a, i) => {
@@ -61,14 +65,14 @@ function meansOfTwo(values: readonly number[]): Float64Array {
   return means.sort();
 }
 
-function exactSum(count: number, level: number): number {
+function exactCriticalSum(count: number, level: number): number {
   let sum = 0;
-  const beyond = sharesOfSums(count).findIndex((share) => 2 * (sum += share) > level);
+  const beyond = rankSumDistribution(count).findIndex((share) => 2 * (sum += share) > level);
   return beyond - 1;
 }
 
 /** Returns the null distribution of the positive rank sum, over all sign patterns. */
-function sharesOfSums(count: number): Float64Array {
+function rankSumDistribution(count: number): Float64Array {
   const shares = new Float64Array((count * (count + 1)) / 2 + 1);
   shares[0] = 1;
   for (let rank = 1, max = 1; rank <= count; rank++, max += rank) {
@@ -80,19 +84,19 @@ function sharesOfSums(count: number): Float64Array {
   return shares;
 }
 
-function normalSum(count: number, level: number): number {
+function approximateCriticalSum(count: number, level: number): number {
   let accepted = (count * (count + 1)) / 4;
   let rejected = -1;
   while (accepted - rejected > 1) {
     const middle = Math.floor((accepted + rejected) / 2);
-    if (2 * upperTail(-deviation(count, middle)) <= level) rejected = middle;
+    if (2 * upperTail(-zScore(count, middle)) <= level) rejected = middle;
     else accepted = middle;
   }
   return rejected;
 }
 
 /** Returns the z-score of a rank sum, with continuity correction. */
-function deviation(count: number, sum: number): number {
+function zScore(count: number, sum: number): number {
   const pairs = count * (count + 1);
   return (sum + 0.5 - pairs / 4) / Math.sqrt((pairs * (2 * count + 1)) / 24);
 }

@@ -1,10 +1,10 @@
 import type { LatencySummary } from './latency.ts';
 import type { OperationCounts } from './operation-counts.ts';
 import type { Outcome, OutcomeCounts } from './outcome.ts';
-import type { FaultStretch, Phase, PhaseLengths } from './phase.ts';
+import type { FaultInterval, Phase, PhaseLengths } from './phase.ts';
 import type { SeriesSnapshot } from './series.ts';
 import type { StalenessRow } from './staleness.ts';
-import type { Stretch } from './stretch.ts';
+import type { TimeInterval } from './time-interval.ts';
 import type { UnavailabilitySnapshot } from './unavailability.ts';
 
 export const STATISTICS_SCHEMA = 1;
@@ -73,14 +73,14 @@ export interface RunStatisticsSnapshot {
   readonly phases: readonly PhaseRow[];
   /** The time spent in each phase. */
   readonly phaseNs: PhaseLengths;
-  readonly faultStretches: readonly FaultStretch[];
+  readonly faultStretches: readonly FaultInterval[];
   /** The length of the recovery phase after a heal. */
   readonly recoveryNs: number;
   readonly series: SeriesSnapshot;
   /** The longest interval in which operations were waiting and none completed ok. */
-  readonly unavailability: Stretch;
+  readonly unavailability: TimeInterval;
   /** The longest unavailability of mutations; null if no mutation completed. */
-  readonly mutationUnavailability: Stretch | null;
+  readonly mutationUnavailability: TimeInterval | null;
   /** All unavailable intervals of at least half a second. */
   readonly unavailabilityWindows: {
     readonly all: UnavailabilitySnapshot;

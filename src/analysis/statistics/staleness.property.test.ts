@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { StalenessWatch } from './staleness.ts';
+import { StalenessTracker } from './staleness.ts';
 
 const MS = 1_000_000;
 
@@ -53,8 +53,8 @@ test('measured staleness matches a brute-force computation over the acknowledged
   fc.assert(
     fc.property(runs, ({ writes: steps, reads }) => {
       const writes = writesOf(steps);
-      const watch = new StalenessWatch();
-      for (const { version, ns } of writes) watch.wrote('k', version, ns);
+      const watch = new StalenessTracker();
+      for (const { version, ns } of writes) watch.recordWrite('k', version, ns);
       for (const { ms, ...read } of reads) watch.read({ ...read, key: 'k', invokedNs: ms * MS });
       const rows = watch.rows('stale');
       expect(rows.map(({ node }) => node)).toEqual([
@@ -87,9 +87,9 @@ test('measured staleness matches a brute-force computation over the acknowledged
 });
 
 test('a write acknowledged at the moment a read begins does not make the read stale', () => {
-  const watch = new StalenessWatch();
-  watch.wrote('k', 1, 5 * MS);
-  watch.wrote('k', 2, 9 * MS);
+  const watch = new StalenessTracker();
+  watch.recordWrite('k', 1, 5 * MS);
+  watch.recordWrite('k', 2, 9 * MS);
   watch.read({ key: 'k', version: 1, node: 'n1', invokedNs: 9 * MS });
   expect(watch.rows('linearizable')[0]).toMatchObject({ reads: 1, stale: 0 });
 });

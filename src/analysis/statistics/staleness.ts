@@ -37,7 +37,7 @@ export interface VersionRead {
 }
 
 /** The acknowledged versions of one key and their times, both ascending. */
-interface Acknowledged {
+interface AcknowledgedVersions {
   readonly versions: number[];
   readonly timesNs: number[];
 }
@@ -47,15 +47,15 @@ interface Acknowledged {
  * client at a time. A read is provably stale if a higher number was acknowledged before it began.
  * Uses 16 bytes of memory per version.
  */
-export class StalenessWatch {
-  readonly #keys = new Map<string, Acknowledged>();
-  readonly #nodes = new Map<string, Ages>();
+export class StalenessTracker {
+  readonly #keys = new Map<string, AcknowledgedVersions>();
+  readonly #nodes = new Map<string, StalenessHistograms>();
 
   /**
    * Records writes in acknowledgment order. Ignores a non-increasing version, which follows a lost
    * write.
    */
-  wrote(key: string, version: number, acknowledgedNs: number): void {
+  recordWrite(key: string, version: number, acknowledgedNs: number): void {
     const its = this.#keys.get(key) ?? { versions: [], timesNs: [] };
     this.#keys.set(key, its);
     if (version <= (its.versions.at(-1) ?? 0)) return;
@@ -64,7 +64,7 @@ export class StalenessWatch {
   }
 
   read({ key, version, node, invokedNs }: VersionRead): void {
-    const ages = this.#nodes.get(node) ?? new Ages();
+    const ages = this.#nodes.get(node) ?? new StalenessHistograms();
     this.#nodes.set(node, ages);
     const { versions = [], timesNs = [] } = this.#keys.get(key) ?? {};
     ages.reads++;
@@ -77,7 +77,7 @@ export class StalenessWatch {
   /** Returns the total row, then one row per node; no rows if nothing was read. */
   rows(readMode: string): readonly StalenessRow[] {
     if (this.#nodes.size === 0) return [];
-    const all = new Ages();
+    const all = new StalenessHistograms();
     for (const ages of this.#nodes.values()) all.merge(ages);
     const each = [...this.#nodes].toSorted(([one], [other]) => (one < other ? -1 : 1));
     return [
@@ -88,7 +88,7 @@ export class StalenessWatch {
 }
 
 /** Histograms of how far stale reads were behind, in time and in versions. */
-class Ages {
+class StalenessHistograms {
   reads = 0;
   readonly #age = new LatencyHistogram();
   readonly #versions = emptyHistogram();
@@ -98,7 +98,7 @@ class Ages {
     this.#versions.recordValue(versions);
   }
 
-  merge(other: Ages): void {
+  merge(other: StalenessHistograms): void {
     this.reads += other.reads;
     this.#age.merge(other.#age);
     this.#versions.add(other.#versions);

@@ -1,16 +1,16 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { FaultStretch } from './phase.ts';
+import type { FaultInterval } from './phase.ts';
 import { type Measurement, RunStatistics } from './run-statistics.ts';
-import { joined, stretch, type Stretch } from './stretch.ts';
-import { drawnRuns, operationsOf, START_NS } from './testing/drawn-run.ts';
-import { UnavailabilityWatch } from './unavailability.ts';
+import { mergeIntervals, makeInterval, type TimeInterval } from './time-interval.ts';
+import { arbitraryRuns, operationsOf, START_NS } from './testing/generated-run.ts';
+import { UnavailabilityTracker } from './unavailability.ts';
 
 const MS = 1_000_000;
 const SECOND = 1_000 * MS;
 
 /** A direct implementation of the definition of unavailability, used as the oracle. */
-function literally(all: readonly Measurement[], endNs: number): Stretch[] {
+function computeByDefinition(all: readonly Measurement[], endNs: number): TimeInterval[] {
   const okTimes = all.filter(({ outcome }) => outcome === 'ok').map((one) => one.completedNs);
   const edges = [START_NS, ...okTimes, endNs];
   return edges.slice(1).flatMap((gapEndNs, i) => {
@@ -27,39 +27,39 @@ function literally(all: readonly Measurement[], endNs: number): Stretch[] {
       failed.length === 0
         ? []
         : [
-            stretch(
+            makeInterval(
               Math.min(...failed.map(({ fromNs }) => fromNs)),
               Math.max(...failed.map(({ toNs }) => toNs)),
             ),
           ];
     const waited = inside.filter(({ outcome }) => outcome === 'ok');
-    const apart = joined([
+    const apart = mergeIntervals([
       ...hull,
-      ...waited.map(({ fromNs, toNs }) => stretch(fromNs, toNs)),
+      ...waited.map(({ fromNs, toNs }) => makeInterval(fromNs, toNs)),
     ]).filter(({ durationNs }) => durationNs > 0);
     const [first, second] = apart;
     if (first === undefined || second === undefined) return apart;
     const pauseNs = second.startNs - first.endNs;
     return pauseNs < Math.min(first.durationNs, second.durationNs)
-      ? [stretch(first.startNs, second.endNs)]
+      ? [makeInterval(first.startNs, second.endNs)]
       : apart;
   });
 }
 
 test('unavailability windows match the definition for any list of operations', () => {
   fc.assert(
-    fc.property(drawnRuns, (run) => {
+    fc.property(arbitraryRuns, (run) => {
       const { endNs } = run;
       const operations = operationsOf(run);
       for (const some of [operations, operations.filter(({ isMutation }) => isMutation)]) {
-        const watching = new UnavailabilityWatch(START_NS);
+        const watching = new UnavailabilityTracker(START_NS);
         for (const { outcome, intendedNs, completedNs } of some) {
           watching.record(outcome === 'ok', intendedNs, completedNs);
         }
         const seen = watching.snapshot(endNs, []);
-        const expected = literally(some, endNs);
+        const expected = computeByDefinition(some, endNs);
         const windows = expected.filter(({ durationNs }) => durationNs >= 500 * MS);
-        const order = (a: Stretch, b: Stretch): number =>
+        const order = (a: TimeInterval, b: TimeInterval): number =>
           b.durationNs - a.durationNs || a.startNs - b.startNs;
         expect(seen.longest.durationNs).toBe(
           Math.max(0, ...expected.map(({ durationNs }) => durationNs)),
@@ -77,10 +77,10 @@ test('unavailability windows match the definition for any list of operations', (
 
 /** Records operations given as `[outcome, intended, completed]`, in milliseconds. */
 function watch(...operations: readonly (readonly ['ok' | 'fail', number, number])[]) {
-  const watching = new UnavailabilityWatch(0);
+  const watching = new UnavailabilityTracker(0);
   for (const [outcome, from, to] of operations)
     watching.record(outcome === 'ok', from * MS, to * MS);
-  return (endMs: number, faults: readonly FaultStretch[] = []) => {
+  return (endMs: number, faults: readonly FaultInterval[] = []) => {
     const { longest, windows, count } = watching.snapshot(endMs * MS, faults);
     return {
       longestMs: longest.durationNs / MS,
@@ -110,8 +110,8 @@ test('a timeout and the slow retry right after it form one unavailability window
   const seen = watch(['ok', 0, 5], ['fail', 6, 1_506], ['ok', 1_507, 2_900])(2_900);
   expect(seen).toEqual({ longestMs: 2_894, count: 1, windows: [[6, 2_900, undefined]] });
   // The intervals stay separate if the pause is at least as long as the wait after it.
-  const asked = watch(['ok', 0, 5], ['fail', 6, 1_506], ['ok', 2_000, 2_400])(2_400);
-  expect(asked.windows).toEqual([[6, 1_506, undefined]]);
+  const separate = watch(['ok', 0, 5], ['fail', 6, 1_506], ['ok', 2_000, 2_400])(2_400);
+  expect(separate.windows).toEqual([[6, 1_506, undefined]]);
 });
 
 test('an operation that waited through a gap reveals it even if a later operation completed first', () => {
@@ -126,19 +126,19 @@ test('a store that never recovers is unavailable until the clients stop trying',
 });
 
 test('an unavailability window is attributed to the active fault or to a recently healed one', () => {
-  const fault = (fault: number, from: number, to: number | null): FaultStretch => ({
+  const fault = (fault: number, from: number, to: number | null): FaultInterval => ({
     fault,
     name: 'kill:leader',
     beganNs: from * MS,
     healedNs: to === null ? null : to * MS,
   });
   const seen = watch(['ok', 0, 5], ['ok', 5, 2_000]);
-  const when = (...faults: FaultStretch[]) => seen(2_000, faults).windows[0]?.[2];
+  const when = (...faults: FaultInterval[]) => seen(2_000, faults).windows[0]?.[2];
   expect(when()).toBeUndefined();
   expect(when(fault(0, 1, 3))).toBe('after');
   expect(when(fault(0, 1, 3), fault(1, 1_500, null))).toBe('during');
   expect(when(fault(0, 2_000, null))).toBeUndefined();
-  const late = new UnavailabilityWatch(0);
+  const late = new UnavailabilityTracker(0);
   late.record(true, 20 * SECOND, 21 * SECOND);
   expect(late.snapshot(21 * SECOND, [fault(0, 0, 9_999)]).windows[0]?.fault).toBeNull();
   expect(late.snapshot(21 * SECOND, [fault(3, 0, 10_000)]).windows[0]?.fault).toEqual({
@@ -149,7 +149,7 @@ test('an unavailability window is attributed to the active fault or to a recentl
 });
 
 test('all unavailability windows are counted, but only the longest hundred are listed', () => {
-  const watching = new UnavailabilityWatch(0);
+  const watching = new UnavailabilityTracker(0);
   let now = 0;
   let totalNs = 0;
   for (let i = 0; i < 1_000; i++) {

@@ -1,14 +1,14 @@
-import type { FaultStretch } from './phase.ts';
-import { overlap, stretch, type Stretch } from './stretch.ts';
+import type { FaultInterval } from './phase.ts';
+import { intersect, makeInterval, type TimeInterval } from './time-interval.ts';
 
 /** The minimum length of an unavailability window. */
 export const WINDOW_NS_MIN = 500_000_000;
 /** The maximum number of windows that are listed. The longest are kept. */
 export const WINDOWS_MAX = 100;
 /** The number of recent gaps that stay open for operations that were in flight during them. */
-const RECENT_MAX = 64;
+const RECENT_GAPS_MAX = 64;
 /** A window is attributed to a fault that healed at most this long before the window began. */
-const AFTERMATH_NS = 10_000_000_000;
+const ATTRIBUTION_AFTER_HEAL_NS = 10_000_000_000;
 
 /** The fault that an unavailability window is attributed to. */
 export interface WindowFault {
@@ -19,7 +19,7 @@ export interface WindowFault {
   readonly when: 'during' | 'after';
 }
 
-export interface UnavailabilityWindow extends Stretch {
+export interface UnavailabilityWindow extends TimeInterval {
   readonly fault: WindowFault | null;
 }
 
@@ -29,7 +29,7 @@ export interface UnavailabilityWindow extends Stretch {
  */
 export interface UnavailabilitySnapshot {
   /** The longest unavailable interval, even if below the threshold; empty if there is none. */
-  readonly longest: Stretch;
+  readonly longest: TimeInterval;
   /** The minimum length of a window. */
   readonly thresholdNs: number;
   /** The number of windows and their total duration. */
@@ -61,7 +61,7 @@ interface Gap {
  * moment to retry after a timeout. Operations arrive in completion order, and one that waited
  * through a gap may complete long after it, so recent gaps stay open for corrections.
  */
-export class UnavailabilityWatch {
+export class UnavailabilityTracker {
   #gap: Gap;
   /** The closed gaps that may still be corrected, in time order. */
   readonly #recent: Gap[] = [];
@@ -69,17 +69,17 @@ export class UnavailabilityWatch {
    * The longest unavailable interval so far. A gap that is no longer cannot contain a longer one.
    */
   #longestKnownNs = 0;
-  readonly #kept: KeptWindows;
-  #isAsked = false;
+  readonly #accumulator: WindowAccumulator;
+  #hasOperations = false;
 
   /** @param startNs - the time at which the clients started */
   constructor(startNs: number) {
     this.#gap = openGap(startNs);
-    this.#kept = new KeptWindows(startNs);
+    this.#accumulator = new WindowAccumulator(startNs);
   }
 
   record(isOk: boolean, intendedNs: number, completedNs: number): void {
-    this.#isAsked = true;
+    this.#hasOperations = true;
     this.#correct(isOk, intendedNs);
     const gap = this.#gap;
     const fromNs = Math.max(intendedNs, gap.startNs);
@@ -95,16 +95,16 @@ export class UnavailabilityWatch {
   }
 
   /** Whether any operation was recorded. Without one, availability is unknown. */
-  get isAsked(): boolean {
-    return this.#isAsked;
+  get hasOperations(): boolean {
+    return this.#hasOperations;
   }
 
   /** @param endNs - the time at which the clients stopped */
-  snapshot(endNs: number, faults: readonly FaultStretch[]): UnavailabilitySnapshot {
-    const kept = this.#kept.copy();
-    for (const gap of this.#recent) kept.addAll(stretchesOf(gap));
-    kept.addAll(stretchesOf({ ...this.#gap, endNs }));
-    return kept.snapshot(faults);
+  snapshot(endNs: number, faults: readonly FaultInterval[]): UnavailabilitySnapshot {
+    const accumulator = this.#accumulator.copy();
+    for (const gap of this.#recent) accumulator.addAll(findUnavailableIntervals(gap));
+    accumulator.addAll(findUnavailableIntervals({ ...this.#gap, endNs }));
+    return accumulator.snapshot(faults);
   }
 
   /** Adds an operation's waiting time to the closed gaps that it overlapped. */
@@ -121,13 +121,13 @@ export class UnavailabilityWatch {
   #keep(gap: Gap): void {
     this.#recent.push(gap);
     this.#noteLongest(gap);
-    if (this.#recent.length <= RECENT_MAX) return;
+    if (this.#recent.length <= RECENT_GAPS_MAX) return;
     const oldest = this.#recent.shift();
-    if (oldest !== undefined) this.#kept.addAll(stretchesOf(oldest));
+    if (oldest !== undefined) this.#accumulator.addAll(findUnavailableIntervals(oldest));
   }
 
   #noteLongest(gap: Gap): void {
-    for (const { durationNs } of stretchesOf(gap)) {
+    for (const { durationNs } of findUnavailableIntervals(gap)) {
       if (durationNs > this.#longestKnownNs) this.#longestKnownNs = durationNs;
     }
   }
@@ -158,30 +158,35 @@ function addWaited(gap: Gap, fromNs: number): boolean {
   return true;
 }
 
-function stretchesOf({ endNs, failedFromNs, failedToNs, waitedFromNs }: Gap): Stretch[] {
-  const failed = failedFromNs < failedToNs ? stretch(failedFromNs, failedToNs) : undefined;
-  const waited = waitedFromNs < endNs ? stretch(waitedFromNs, endNs) : undefined;
+function findUnavailableIntervals({
+  endNs,
+  failedFromNs,
+  failedToNs,
+  waitedFromNs,
+}: Gap): TimeInterval[] {
+  const failed = failedFromNs < failedToNs ? makeInterval(failedFromNs, failedToNs) : undefined;
+  const waited = waitedFromNs < endNs ? makeInterval(waitedFromNs, endNs) : undefined;
   if (failed === undefined || waited === undefined) {
     return [failed, waited].filter((one) => one !== undefined);
   }
   const pauseNs = waited.startNs - failed.endNs;
   const isOne = pauseNs < Math.min(failed.durationNs, waited.durationNs);
-  return isOne ? [stretch(Math.min(failedFromNs, waitedFromNs), endNs)] : [failed, waited];
+  return isOne ? [makeInterval(Math.min(failedFromNs, waitedFromNs), endNs)] : [failed, waited];
 }
 
 /** Accumulates the count and total of all windows, and retains the longest ones. */
-class KeptWindows {
-  #longest: Stretch;
+class WindowAccumulator {
+  #longest: TimeInterval;
   #count = 0;
   #totalNs = 0;
-  #windows: Stretch[] = [];
+  #windows: TimeInterval[] = [];
 
   constructor(startNs: number) {
-    this.#longest = stretch(startNs, startNs);
+    this.#longest = makeInterval(startNs, startNs);
   }
 
-  copy(): KeptWindows {
-    const copy = new KeptWindows(0);
+  copy(): WindowAccumulator {
+    const copy = new WindowAccumulator(0);
     copy.#longest = this.#longest;
     copy.#count = this.#count;
     copy.#totalNs = this.#totalNs;
@@ -189,7 +194,7 @@ class KeptWindows {
     return copy;
   }
 
-  addAll(found: readonly Stretch[]): void {
+  addAll(found: readonly TimeInterval[]): void {
     for (const one of found) {
       if (one.durationNs > this.#longest.durationNs) this.#longest = one;
       if (one.durationNs < WINDOW_NS_MIN) continue;
@@ -197,35 +202,42 @@ class KeptWindows {
       this.#totalNs += one.durationNs;
       this.#windows.push(one);
     }
-    if (this.#windows.length >= 2 * WINDOWS_MAX) this.#windows = longestOf(this.#windows);
+    if (this.#windows.length >= 2 * WINDOWS_MAX) this.#windows = selectLongest(this.#windows);
   }
 
-  snapshot(faults: readonly FaultStretch[]): UnavailabilitySnapshot {
+  snapshot(faults: readonly FaultInterval[]): UnavailabilitySnapshot {
     return {
       longest: this.#longest,
       thresholdNs: WINDOW_NS_MIN,
       count: this.#count,
       totalNs: this.#totalNs,
-      windows: longestOf(this.#windows).map((one) => ({ ...one, fault: faultOf(one, faults) })),
+      windows: selectLongest(this.#windows).map((one) => ({
+        ...one,
+        fault: attributeFault(one, faults),
+      })),
     };
   }
 }
 
-function longestOf(windows: readonly Stretch[]): Stretch[] {
+function selectLongest(windows: readonly TimeInterval[]): TimeInterval[] {
   return windows
     .toSorted((a, b) => b.durationNs - a.durationNs || a.startNs - b.startNs)
     .slice(0, WINDOWS_MAX);
 }
 
 /** Returns the fault that overlaps the window most, or else the last one that healed before it. */
-function faultOf(window: Stretch, faults: readonly FaultStretch[]): WindowFault | null {
-  let during: { readonly of: FaultStretch; readonly sharedNs: number } | undefined;
-  let after: { readonly of: FaultStretch; readonly healedNs: number } | undefined;
+function attributeFault(
+  window: TimeInterval,
+  faults: readonly FaultInterval[],
+): WindowFault | null {
+  let during: { readonly of: FaultInterval; readonly sharedNs: number } | undefined;
+  let after: { readonly of: FaultInterval; readonly healedNs: number } | undefined;
   for (const of of faults) {
     const healedNs = of.healedNs ?? Infinity;
-    const sharedNs = overlap(window, stretch(of.beganNs, healedNs))?.durationNs ?? 0;
+    const sharedNs = intersect(window, makeInterval(of.beganNs, healedNs))?.durationNs ?? 0;
     if (sharedNs > (during?.sharedNs ?? 0)) during = { of, sharedNs };
-    const isBefore = healedNs <= window.startNs && window.startNs - healedNs <= AFTERMATH_NS;
+    const isBefore =
+      healedNs <= window.startNs && window.startNs - healedNs <= ATTRIBUTION_AFTER_HEAL_NS;
     if (isBefore && healedNs > (after?.healedNs ?? -Infinity)) after = { of, healedNs };
   }
   const of = during?.of ?? after?.of;

@@ -57,7 +57,7 @@ export function addBench(
     .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'print more details on standard error')
     .action(async (flags: BenchFlags) => {
-      const { benchVerb } = await import('../../experiments/bench/bench.ts');
-      setExit(await benchVerb(flags, argv));
+      const { runBench } = await import('../../experiments/bench/bench.ts');
+      setExit(await runBench(flags, argv));
     });
 }

@@ -9,14 +9,14 @@ import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { ExpectationFile } from '../../experiments/run/expectations.ts';
-import { exitCodeOf, failureMessage, stackOf, usageError } from '../../lib/failure-message.ts';
-import { budgetFlag, durationFlag } from '../../experiments/run/flag-values.ts';
+import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/failure-message.ts';
+import { parseBudgetFlag, parseDurationFlag } from '../../experiments/run/flag-values.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
-import { locate } from './locate.ts';
-import { nothingToExpect, noTotal } from './notes.ts';
+import { locateHistory } from './locate.ts';
+import { expectWithoutRunError, totalWithIsolationError } from './notes.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
 import { CheckProgress } from './progress.ts';
-import { type ReadFlags, readingOf } from './read-flags.ts';
+import { type ReadFlags, parseReadFlags } from './read-flags.ts';
 
 export interface CheckFlags extends ReadFlags, PrintFlags {
   readonly model?: string;
@@ -32,31 +32,32 @@ export interface CheckFlags extends ReadFlags, PrintFlags {
   readonly isolation?: string;
 }
 
-type Common = Omit<AnalysisRequest, 'name' | 'paths'>;
+type SharedOptions = Omit<AnalysisRequest, 'name' | 'paths'>;
 
 /** Checks every file, even after an error, and returns the most severe exit code. */
 export async function checkVerb(files: readonly string[], flags: CheckFlags): Promise<ExitCode> {
-  const budget = budgetFlag('--budget', flags.budget);
+  const budget = parseBudgetFlag('--budget', flags.budget);
   const { model, isolation, clockError } = flags;
-  if (isolation !== undefined && flags.total !== undefined) throw noTotal();
+  if (isolation !== undefined && flags.total !== undefined) throw totalWithIsolationError();
   const options = {
     model,
     isolation,
     budgetNs: budget.timeNs,
     memoryBytesMax: budget.memoryBytes,
     engine: await engineFlag(flags.engine),
-    reading: await readingOf(flags),
+    reading: await parseReadFlags(flags),
     isMerged: flags.merge,
     isVerified: flags.verify,
-    explainNs: durationFlag('--explain-budget', flags.explainBudget),
-    clockErrorNs: clockError === undefined ? undefined : durationFlag('--clock-error', clockError),
+    explainNs: parseDurationFlag('--explain-budget', flags.explainBudget),
+    clockErrorNs:
+      clockError === undefined ? undefined : parseDurationFlag('--clock-error', clockError),
     needsModelVerdict:
       flags.json === true || flags.explain === true || flags.explainDir !== undefined,
   };
   const expected =
     flags.expect === undefined
       ? undefined
-      : await (await import('../../experiments/run/expectations.ts')).expectationsOf(flags);
+      : await (await import('../../experiments/run/expectations.ts')).loadExpectations(flags);
   using signals = onSignals('undecided keys will be reported as unknown');
   const common = { ...options, signal: signals.signal };
   const histories = flags.merge === true ? [files] : files.map((file) => [file]);
@@ -73,21 +74,22 @@ export async function checkVerb(files: readonly string[], flags: CheckFlags): Pr
 async function checkOne(
   logs: readonly string[],
   flags: CheckFlags,
-  parts: {
-    readonly common: Common;
+  context: {
+    readonly common: SharedOptions;
     readonly expected: ExpectationFile | undefined;
     /** The file name prefix of the explanation. */
     readonly stem: string;
   },
 ): Promise<ExitCode> {
-  const { common, expected, stem } = parts;
+  const { common, expected, stem } = context;
   const file = logs.join(' + ');
   try {
-    const { path, manifest, run } = logs.length === 1 ? await locate(file, flags) : { path: file };
+    const { path, manifest, run } =
+      logs.length === 1 ? await locateHistory(file, flags) : { path: file };
     if (manifest?.plantedBug !== undefined) {
       process.stderr.write(`${file}: ${describePlantedBug(manifest.plantedBug)}\n`);
     }
-    if (expected !== undefined && manifest === undefined) throw nothingToExpect(file);
+    if (expected !== undefined && manifest === undefined) throw expectWithoutRunError(file);
     const found = logs.length === 1 ? [{ path }] : await Promise.all(logs.map(findHistory));
     using progress = new CheckProgress(file, flags);
     const analysis = await analyze({
@@ -103,7 +105,7 @@ async function checkOne(
     return await printAnalysis(analysis, flags, subject);
   } catch (error) {
     process.stderr.write(failureMessage(error));
-    if (flags.verbose === true) process.stderr.write(stackOf(error));
+    if (flags.verbose === true) process.stderr.write(formatStack(error));
     if (flags.json === true) {
       const message = errorMessage(error);
       const failed: CheckJson = { schema: CHECK_SCHEMA, file, valid: null, error: message };

@@ -99,7 +99,7 @@ function addCheck(
       'write explain.md with timelines of the violations, or with the transaction anomalies',
     )
     .option('--explain-dir <dir>', 'like --explain, but write into this directory');
-  addReading(check, names)
+  addReadFlags(check, names)
     .option(
       '--total <sum>',
       'total balance of all bank accounts (default: the sum in the first read)',
@@ -133,7 +133,7 @@ function addConvert(
       '--to <format>',
       `output format: ${names?.writable ?? ''} (default: the extension of --output, or jsonl)`,
     );
-  addReading(convert, names)
+  addReadFlags(convert, names)
     .option('--verbose', 'print details to standard error')
     .action(async (files: string[], flags: ConvertFlags) => {
       const { convertVerb } = await import('../convert/convert.ts');
@@ -141,7 +141,7 @@ function addConvert(
     });
 }
 
-export function addReading(command: Command, names: HistoryNames | undefined): Command {
+export function addReadFlags(command: Command, names: HistoryNames | undefined): Command {
   return command
     .option(
       '--format <name>',

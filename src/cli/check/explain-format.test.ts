@@ -3,30 +3,31 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import { historyEvents } from '../../analysis/histories/events.ts';
+import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { MAPPINGS } from './explain-format.ts';
-import { readingOf } from './read-flags.ts';
+import { parseReadFlags } from './read-flags.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-mapping-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function fileOf(name: string, text: string): string {
+function writeInput(name: string, text: string): string {
   const file = join(directory, name);
   writeFileSync(file, text);
   return file;
 }
 
-async function eventsOf(file: string, mapping: string): Promise<readonly HistoryEvent[]> {
+async function readEvents(file: string, mapping: string): Promise<readonly HistoryEvent[]> {
   const all: HistoryEvent[] = [];
-  for await (const events of historyEvents(file, await readingOf({ mapping }))) all.push(...events);
+  for await (const events of streamHistoryEvents(file, await parseReadFlags({ mapping })))
+    all.push(...events);
   return all;
 }
 
 test.each(MAPPINGS)(
   'the example mapping of gong explain-format reads its example entry: $what',
   async (shown) => {
-    const mapping = fileOf('mapping.json', JSON.stringify(shown.mapping));
-    const [first] = await eventsOf(fileOf('history', `${shown.entry}\n`), mapping);
+    const mapping = writeInput('mapping.json', JSON.stringify(shown.mapping));
+    const [first] = await readEvents(writeInput('history', `${shown.entry}\n`), mapping);
     expect(first).toMatchObject({
       type: 'invoke',
       f: expect.stringMatching(/^(?:get|put|write|cas)$/),
@@ -35,8 +36,8 @@ test.each(MAPPINGS)(
 );
 
 test('a mapping file may start with a byte-order mark', async () => {
-  const mapping = fileOf('marked.json', '\uFEFF{"functions": {"SET": "put"}}');
-  expect(await readingOf({ mapping })).toEqual({ mapping: { functions: { SET: 'put' } } });
+  const mapping = writeInput('marked.json', '\uFEFF{"functions": {"SET": "put"}}');
+  expect(await parseReadFlags({ mapping })).toEqual({ mapping: { functions: { SET: 'put' } } });
 });
 
 test.each([
@@ -47,7 +48,7 @@ test.each([
   ['[]', /:1:1: /, /must be an object/],
   ['{"fields": {', /:1:1\d: /, /./],
 ])('the invalid mapping %s is rejected with its line and column', async (text, what, why) => {
-  await expect(readingOf({ mapping: fileOf('wrong.json', text) })).rejects.toMatchObject({
+  await expect(parseReadFlags({ mapping: writeInput('wrong.json', text) })).rejects.toMatchObject({
     code: 'GONG-E264',
     message: expect.stringMatching(what),
     why: expect.stringMatching(why),
@@ -55,8 +56,8 @@ test.each([
 });
 
 test('invalid values of --format, --initial and --mapping are rejected with their error codes', async () => {
-  await expect(readingOf({ format: 'xml' })).rejects.toMatchObject({ code: 'GONG-E262' });
-  await expect(readingOf({ initial: 'zero' })).rejects.toMatchObject({ code: 'GONG-E261' });
-  const gone = readingOf({ mapping: join(directory, 'gone') });
+  await expect(parseReadFlags({ format: 'xml' })).rejects.toMatchObject({ code: 'GONG-E262' });
+  await expect(parseReadFlags({ initial: 'zero' })).rejects.toMatchObject({ code: 'GONG-E261' });
+  const gone = parseReadFlags({ mapping: join(directory, 'gone') });
   await expect(gone).rejects.toMatchObject({ code: 'GONG-E263' });
 });

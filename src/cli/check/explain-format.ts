@@ -8,7 +8,7 @@ import {
 } from '../../../checker/index.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { oneOf } from '../../experiments/run/flag-values.ts';
+import { requireOneOf } from '../../experiments/run/flag-values.ts';
 
 export interface ExplainFormatFlags {
   readonly json?: boolean;
@@ -61,7 +61,7 @@ export const MAPPINGS: readonly {
 
 /** `gong explain-format`. @throws UserError (`usage`, GONG-E063) for an unknown model */
 export function explainFormatVerb(model: string | undefined, flags: ExplainFormatFlags): ExitCode {
-  if (model !== undefined) oneOf('gong explain-format', model, MODELS.keys());
+  if (model !== undefined) requireOneOf('gong explain-format', model, MODELS.keys());
   const models = [...MODELS.values()].filter(({ name }) => model === undefined || name === model);
   if (flags.json === true) {
     const formats = [...FORMATS].map(([name, { about, nil }]) => ({ name, about, nil }));
@@ -73,7 +73,7 @@ export function explainFormatVerb(model: string | undefined, flags: ExplainForma
     ...(model === undefined ? describeFormats() : []),
     ...models.flatMap(({ name, about = '' }) => [
       `${name}: ${about}`,
-      ...describeWords(VOCABULARY.get(name) ?? []),
+      ...formatFunctions(VOCABULARY.get(name) ?? []),
       '',
     ]),
   ];
@@ -115,7 +115,7 @@ function describeFormats(): readonly string[] {
   ];
 }
 
-function describeWords(words: readonly Word[]): readonly string[] {
+function formatFunctions(words: readonly Word[]): readonly string[] {
   const rows = words.map(({ f, input, output, says, isObservation }) => [
     f,
     JSON.stringify(input),

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { IsolationResult } from '../../../checker/index.ts';
-import type { Reading } from '../../analysis/histories/read.ts';
+import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { runPaths } from '../../results/paths.ts';
 import { explainFile, makeDirectory, writeFailure } from '../../report/failure/files.ts';
 import { isolationMarkdown } from '../../report/isolation/markdown.ts';
-import { writeWhole } from '../../results/whole-file.ts';
+import { writeAtomically } from '../../results/atomic-file.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 /**
@@ -29,7 +29,7 @@ export async function explainCheck(
     readonly history?: string;
     readonly directory: string | undefined;
     readonly stem: string;
-    readonly reading?: Reading | undefined;
+    readonly reading?: HistoryReadSettings | undefined;
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<string> {
@@ -54,6 +54,6 @@ export async function explainIsolation(
 ): Promise<string> {
   const file = path.join(directory, `${stem}.md`);
   await makeDirectory(directory);
-  await writeWhole(file, isolationMarkdown(result));
+  await writeAtomically(file, isolationMarkdown(result));
   return file;
 }

@@ -1,6 +1,6 @@
 import type { IsolationAnalysis } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA } from '../../results/check-line.ts';
-import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation.ts';
+import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionJson } from '../../results/transaction-line.ts';
 
 export function isolationJson(
@@ -29,7 +29,7 @@ export function isolationJson(
     },
     failures: forbiddenAnomalies(result).map((its) => ({
       key: null,
-      sentence: anomalySentence(its),
+      sentence: formatAnomaly(its),
     })),
     stale: { total: 0, worst: null },
     unknown: undecided === undefined ? [] : [{ key: null, reason: undecided }],

@@ -3,15 +3,17 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { zipOf } from '../../analysis/judge/testing/archives.ts';
+import { buildZip } from '../../analysis/judge/testing/archives.ts';
 import { MANIFEST, sampleRun } from '../../report/testing/sample-run.ts';
 import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const DOOR = join(import.meta.dirname, '../gong.mjs');
+const ENTRY_POINT = join(import.meta.dirname, '../gong.mjs');
 
 function gong(...args: readonly string[]): { readonly code: number | null; readonly out: string } {
-  const { status, stdout } = spawnSync(process.execPath, [DOOR, ...args], { encoding: 'utf8' });
+  const { status, stdout } = spawnSync(process.execPath, [ENTRY_POINT, ...args], {
+    encoding: 'utf8',
+  });
   return { code: status, out: stdout };
 }
 
@@ -40,13 +42,13 @@ test('--engine forces an engine, --no-verify skips witness replay, and the outpu
   const path = run.paths.history;
   const check = (...flags: readonly string[]): unknown =>
     JSON.parse(gong('check', '--json', path, ...flags).out);
-  const usual = check();
-  expect(usual).toMatchObject({ valid: true });
+  const byDefault = check();
+  expect(byDefault).toMatchObject({ valid: true });
   const forced = check('--engine', 'wgl', '--no-verify');
   expect(forced).toMatchObject({ valid: true, witnessesVerified: 0, verifyNs: 0 });
   const { engines, keys: counts } = forced as JudgeVerdict;
   expect(engines).toEqual({ wgl: counts.total });
-  expect((usual as JudgeVerdict).witnessesVerified).toBe(counts.total);
+  expect((byDefault as JudgeVerdict).witnessesVerified).toBe(counts.total);
   expect(gong('check', path, '--no-verify').out).toContain(
     `${counts.valid} witnesses not replayed`,
   );
@@ -72,7 +74,7 @@ test('a run directory inside an archive is checked like an extracted one', async
     readFileSync(join(run.paths.root, name)),
   ]);
   const archive = join(run.paths.root, 'artifact.zip');
-  writeFileSync(archive, zipOf(Object.fromEntries(files)));
+  writeFileSync(archive, buildZip(Object.fromEntries(files)));
   const known = join(import.meta.dirname, '../testdata/known.json');
   const { code, out } = gong('check', '--json', archive, '--expect', known);
   expect(code).toBe(0);

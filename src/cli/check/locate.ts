@@ -1,10 +1,10 @@
 import { findHistory } from '../../analysis/histories/find-history.ts';
-import { textAt } from '../../analysis/histories/source.ts';
+import { readText } from '../../analysis/histories/source.ts';
 import type { RunFacts } from '../../analysis/judge/interpretation.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
 /** The history that an argument refers to. The optional fields are set for run directories. */
-export interface Located {
+export interface HistoryLocation {
   readonly path: string;
   readonly manifestPath?: string;
   readonly manifest?: Manifest;
@@ -12,14 +12,14 @@ export interface Located {
 }
 
 /** Finds the history for an argument, and reads the manifest if it belongs to a run. */
-export async function locate(
+export async function locateHistory(
   file: string,
   flags: { readonly model?: string | undefined; readonly isolation?: string | undefined },
-): Promise<Located> {
+): Promise<HistoryLocation> {
   const { path, manifest: manifestPath } = await findHistory(file);
   if (manifestPath === undefined) return { path };
   const { parseManifest } = await import('../../results/manifest.ts');
-  const manifest = parseManifest(manifestPath, await textAt(manifestPath));
+  const manifest = parseManifest(manifestPath, await readText(manifestPath));
   const { model, isolation } = manifest;
   const mayNeedWorkload = (isolation ?? flags.isolation ?? flags.model) !== undefined;
   const workload = mayNeedWorkload

@@ -1,7 +1,7 @@
 import type { MemberNode, ValueNode } from '@humanwhocodes/momoa';
 import { TIME_UNITS, type Mapping } from '../../../checker/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { Misplaced, parseDocument } from '../../results/json-document.ts';
+import { DocumentError, parseDocument } from '../../results/json-document.ts';
 
 const TABLES = ['fields', 'types', 'functions'] as const;
 /** The history fields that a mapping can rename. */
@@ -32,10 +32,10 @@ export function parseMapping(file: string, text: string): Mapping {
       const name = nameOf(member);
       const { value } = member;
       if (name === 'timeUnit') mapping[name] = timeUnit(value);
-      else if (TABLES.some((table) => table === name)) mapping[name] = tableOf(name, value);
+      else if (TABLES.some((table) => table === name)) mapping[name] = parseNameTable(name, value);
       else {
         const known = [...TABLES, 'timeUnit'].join(', ');
-        throw new Misplaced(
+        throw new DocumentError(
           member.loc.start,
           `unknown property "${name}"; a mapping may contain ${known}`,
         );
@@ -43,7 +43,7 @@ export function parseMapping(file: string, text: string): Mapping {
     }
     return mapping;
   } catch (error) {
-    if (!(error instanceof Misplaced)) throw error;
+    if (!(error instanceof DocumentError)) throw error;
     const { line, column } = error.position;
     throw usageError({
       code: 'GONG-E264',
@@ -54,18 +54,18 @@ export function parseMapping(file: string, text: string): Mapping {
   }
 }
 
-function tableOf(table: string, value: ValueNode): Record<string, string> {
+function parseNameTable(table: string, value: ValueNode): Record<string, string> {
   const names: Record<string, string> = {};
   for (const member of membersOf(value, `"${table}"`)) {
     const name = nameOf(member);
     if (table === 'fields' && !FIELDS.includes(name)) {
-      throw new Misplaced(
+      throw new DocumentError(
         member.loc.start,
         `"${name}" is not a history field (keys must be Gong's field names: ${FIELDS.join(', ')})`,
       );
     }
     if (member.value.type !== 'String') {
-      throw new Misplaced(member.value.loc.start, `"${name}" must be a string`);
+      throw new DocumentError(member.value.loc.start, `"${name}" must be a string`);
     }
     names[name] = member.value.value;
   }
@@ -75,12 +75,12 @@ function tableOf(table: string, value: ValueNode): Record<string, string> {
 function timeUnit(value: ValueNode): string {
   const unit = value.type === 'String' ? value.value : undefined;
   if (unit !== undefined && TIME_UNITS.some((known) => known === unit)) return unit;
-  throw new Misplaced(value.loc.start, `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`);
+  throw new DocumentError(value.loc.start, `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`);
 }
 
 function membersOf(node: ValueNode, what: string): readonly MemberNode[] {
   if (node.type === 'Object') return node.members;
-  throw new Misplaced(node.loc.start, `${what} must be an object`);
+  throw new DocumentError(node.loc.start, `${what} must be an object`);
 }
 
 function nameOf({ name }: MemberNode): string {

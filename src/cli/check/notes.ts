@@ -1,8 +1,8 @@
-import type { Exhaustion } from '../../analysis/judge/allowance.ts';
+import type { StopReason } from '../../analysis/judge/analysis-budget.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const STOPPED: Readonly<Record<Exhaustion, readonly [why: string, fix: string]>> = {
+const STOP_REASONS: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
   interrupted: ['the check was interrupted', 'let the check run longer'],
   time: [
     'the time limit of --budget was reached',
@@ -14,12 +14,12 @@ const STOPPED: Readonly<Record<Exhaustion, readonly [why: string, fix: string]>>
   ],
 };
 
-export function readInPart(file: string, reason: Exhaustion): string {
-  const [why, fix] = STOPPED[reason];
+export function formatPartialRead(file: string, reason: StopReason): string {
+  const [why, fix] = STOP_REASONS[reason];
   return `GONG-E111  ${file} was not read completely\n  why   ${why}\n  fix   ${fix}\n`;
 }
 
-export function provedNothing(
+export function formatEmptyHistory(
   file: string,
   { operations, failed }: Pick<JudgeVerdict, 'operations' | 'failed'>,
 ): string {
@@ -29,7 +29,7 @@ export function provedNothing(
   );
 }
 
-export function noTotal(): Error {
+export function totalWithIsolationError(): Error {
   return usageError({
     code: 'GONG-E392',
     what: '--total does not apply to --isolation',
@@ -38,7 +38,7 @@ export function noTotal(): Error {
   });
 }
 
-export function nilDecides(file: string): string {
+export function formatNilWarning(file: string): string {
   return (
     `GONG-E414  ${file} violates strict serializability only through reads of nil\n  why   ` +
     'Gong follows Elle, where nil means that the key was absent; in Knossos it means an ' +
@@ -46,7 +46,7 @@ export function nilDecides(file: string): string {
   );
 }
 
-export function nothingToExpect(file: string): Error {
+export function expectWithoutRunError(file: string): Error {
   return usageError({
     code: 'GONG-E184',
     what: `--expect cannot be used with ${file}`,

@@ -1,18 +1,18 @@
 import { dirname } from 'node:path';
-import type { Limits } from '../../analysis/judge/allowance.ts';
+import type { Limits } from '../../analysis/judge/analysis-budget.ts';
 import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { provesNothing, published } from '../../results/nothing-proved.ts';
+import { provesNothing, toPublishedVerdict } from '../../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { Assessment } from '../../experiments/run/assess-violations.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { ExpectationFile } from '../../experiments/run/expectations.ts';
-import { exitCodeOf, failureMessage, stackOf } from '../../lib/failure-message.ts';
+import { exitCodeOf, failureMessage, formatStack } from '../../lib/failure-message.ts';
 import { exitOfVerdict } from '../../results/verdict-exit.ts';
 import type * as Explain from './explain.ts';
-import { nilDecides, provedNothing, readInPart } from './notes.ts';
+import { formatNilWarning, formatEmptyHistory, formatPartialRead } from './notes.ts';
 
 export interface PrintFlags {
   readonly json?: boolean;
@@ -22,7 +22,7 @@ export interface PrintFlags {
   readonly explainDir?: string;
 }
 
-interface Subject {
+interface CheckedFile {
   /** The path as given on the command line. */
   readonly file: string;
   /** The path of the history file inside `file`. */
@@ -40,10 +40,11 @@ interface Subject {
 export function printAnalysis(
   analysis: Analysis,
   flags: PrintFlags,
-  subject: Subject,
+  subject: CheckedFile,
 ): Promise<ExitCode> {
   const { file, path, manifest } = subject;
-  if (analysis.stopped !== undefined) process.stderr.write(readInPart(file, analysis.stopped));
+  if (analysis.stopped !== undefined)
+    process.stderr.write(formatPartialRead(file, analysis.stopped));
   // A user who named a directory or an archive sees which file was checked.
   const isFound = path !== file && manifest === undefined;
   const remarks = [...(isFound ? [`history file: ${path}`] : []), ...analysis.remarks];
@@ -55,17 +56,17 @@ export function printAnalysis(
 async function printVerdict(
   analysis: ModelAnalysis,
   flags: PrintFlags,
-  subject: Subject,
+  subject: CheckedFile,
 ): Promise<ExitCode> {
   const { verdict, interpretation, remarks, elements, reading } = analysis;
   const { file, path, stem, signal } = subject;
   const assessment = await assess(verdict, subject);
   const code = exitOfVerdict(verdict, assessment?.expectations);
-  if (provesNothing(verdict)) process.stderr.write(provedNothing(file, verdict));
+  if (provesNothing(verdict)) process.stderr.write(formatEmptyHistory(file, verdict));
   if (flags.json === true) {
     const line: CheckJson = {
       file,
-      ...published(verdict),
+      ...toPublishedVerdict(verdict),
       schema: CHECK_SCHEMA,
       remarks,
       ...(interpretation && { interpretation }),
@@ -73,13 +74,13 @@ async function printVerdict(
       ...assessment,
     };
     process.stdout.write(`${JSON.stringify(line)}\n`);
-  } else process.stdout.write(await verdictText(file, analysis, assessment));
+  } else process.stdout.write(await formatVerdict(file, analysis, assessment));
   if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
-  const parts = { directory: flags.explainDir, history: path, stem, reading };
+  const options = { directory: flags.explainDir, history: path, stem, reading };
   return worstExit([
     code,
-    await explained(flags, signal, (its, limit) =>
-      its.explainCheck(file, verdict, { ...parts, signal: limit }),
+    await writeExplanation(flags, signal, (its, limit) =>
+      its.explainCheck(file, verdict, { ...options, signal: limit }),
     ),
   ]);
 }
@@ -87,15 +88,18 @@ async function printVerdict(
 async function printIsolation(
   analysis: IsolationAnalysis,
   flags: PrintFlags,
-  { file, path, stem, signal }: Subject,
+  { file, path, stem, signal }: CheckedFile,
 ): Promise<ExitCode> {
   const { result, remarks, byModel, elapsedNs } = analysis;
   const { isolationJson } = await import('./isolation-json.ts');
   const line = isolationJson(file, analysis, remarks);
-  if (analysis.isBrokenByNil === true) process.stderr.write(nilDecides(file));
-  if (provesNothing(line)) process.stderr.write(provedNothing(file, line));
+  if (analysis.isBrokenByNil === true) process.stderr.write(formatNilWarning(file));
+  if (provesNothing(line)) process.stderr.write(formatEmptyHistory(file, line));
   if (flags.json === true) {
-    const both = { ...published(line), ...(byModel && published(byModel.verdict)) };
+    const both = {
+      ...toPublishedVerdict(line),
+      ...(byModel && toPublishedVerdict(byModel.verdict)),
+    };
     process.stdout.write(`${JSON.stringify(both)}\n`);
   } else {
     const { isolationText } = await import('../../report/isolation/text.ts');
@@ -104,12 +108,12 @@ async function printIsolation(
       ...(analysis.torn ? ['the last event is truncated and was ignored'] : []),
     ];
     process.stdout.write(
-      coloured(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
+      formatForTerminal(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
     );
   }
   const code = exitOfVerdict(line);
   if (result.anomalies.length === 0) return code;
-  const parts = { directory: flags.explainDir, stem };
+  const options = { directory: flags.explainDir, stem };
   const write = async (
     explain: typeof Explain,
     limit: AbortSignal | undefined,
@@ -117,19 +121,19 @@ async function printIsolation(
     // The model check writes the minimal history and timeline; only its Markdown is replaced.
     if (byModel !== undefined) {
       await explain.explainCheck(file, byModel.verdict, {
-        ...parts,
+        ...options,
         history: path,
         reading: byModel.reading,
         signal: limit,
       });
     }
-    return explain.explainIsolation(result, parts);
+    return explain.explainIsolation(result, options);
   };
-  return worstExit([code, await explained(flags, signal, write)]);
+  return worstExit([code, await writeExplanation(flags, signal, write)]);
 }
 
 /** Writes the explanation if requested. An error here cannot affect the printed verdict. */
-async function explained(
+async function writeExplanation(
   flags: PrintFlags,
   signal: AbortSignal | undefined,
   write: (explain: typeof Explain, signal: AbortSignal | undefined) => Promise<string>,
@@ -145,30 +149,33 @@ async function explained(
     return EXIT.pass;
   } catch (error) {
     process.stderr.write(failureMessage(error));
-    if (flags.verbose === true) process.stderr.write(stackOf(error));
+    if (flags.verbose === true) process.stderr.write(formatStack(error));
     return exitCodeOf(error);
   }
 }
 
-async function assess(verdict: JudgeVerdict, subject: Subject): Promise<Assessment | undefined> {
+async function assess(
+  verdict: JudgeVerdict,
+  subject: CheckedFile,
+): Promise<Assessment | undefined> {
   const { expected, manifest, path, limits } = subject;
   if (expected === undefined || manifest === undefined) return undefined;
   const { assessViolations } = await import('../../experiments/run/assess-violations.ts');
-  const { dayOf } = await import('../../experiments/run/expectations.ts');
-  const { documentedIn } = await import('../../results/anomalies.ts');
+  const { formatUtcDate } = await import('../../experiments/run/expectations.ts');
+  const { readDocumentedAnomalies } = await import('../../results/anomalies.ts');
   const { runPaths } = await import('../../results/paths.ts');
   return assessViolations(verdict, {
     paths: { ...runPaths(dirname(path)), history: path },
-    run: { ...manifest, today: dayOf(new Date()) },
-    documented: documentedIn(manifest),
+    run: { ...manifest, today: formatUtcDate(new Date()) },
+    documented: readDocumentedAnomalies(manifest),
     expected,
     limits,
   });
 }
 
-async function verdictText(
+async function formatVerdict(
   file: string,
-  { verdict, remarks, elements }: ModelAnalysis,
+  { verdict, remarks: notes, elements }: ModelAnalysis,
   assessment: Assessment | undefined,
 ): Promise<string> {
   const { explain } = await import('../../report/text/verdict.ts');
@@ -176,14 +183,16 @@ async function verdictText(
     assessment === undefined
       ? ''
       : (await import('../../report/text/anomalies.ts')).describeAnomalies(assessment.anomalies) +
-        (await import('../../report/text/result.ts')).describeKnown(assessment.expectations);
-  const { drawnFailure } = await import('../../report/text/timeline.ts');
+        (await import('../../report/text/result.ts')).describeKnownFailures(
+          assessment.expectations,
+        );
+  const { drawFailure } = await import('../../report/text/timeline.ts');
   // Output that is not a terminal has no width limit, but long lines are hard to read.
   const width = (process.stdout.isTTY ? process.stdout.columns : undefined) ?? 100;
   const text = explain(verdict, {
-    draw: (failure) => drawnFailure(failure, width - 2),
-    remarks,
+    draw: (failure) => drawFailure(failure, width - 2),
+    notes,
     elements,
   });
-  return coloured(`${file}\n${text}${known}`, process.stdout);
+  return formatForTerminal(`${file}\n${text}${known}`, process.stdout);
 }

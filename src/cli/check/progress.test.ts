@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { CheckProgress } from './progress.ts';
-import { bar } from '../../report/text/live-block.ts';
+import { progressBar } from '../../report/text/live-block.ts';
 import { fakeOutput, FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 test('a long check reports the bytes read, the keys decided and the remaining time', () => {
   let now = 0;
   const stream = fakeOutput();
-  const said: string[] = [];
-  stream.write = (text) => said.push(String(text)) > 0;
+  const output: string[] = [];
+  stream.write = (text) => output.push(String(text)) > 0;
   using progress = new CheckProgress('history.jsonl', { stream, now: () => now });
   const mebibytes = (count: number): number => count * 1024 * 1024;
   progress.read({ position: mebibytes(1), size: mebibytes(100) });
@@ -20,7 +20,7 @@ test('a long check reports the bytes read, the keys decided and the remaining ti
   progress.decided({ keysDecided: 1, keysTotal: 4, keysInvalid: 0 });
   now = 50 * SECOND;
   progress.decided({ keysDecided: 2, keysTotal: 4, keysInvalid: 1 });
-  expect(said).toEqual([
+  expect(output).toEqual([
     'history.jsonl: 25 MiB of 100 MiB read, about 36.0 s left\n',
     'history.jsonl: 1 of 4 keys decided\n',
     'history.jsonl: 2 of 4 keys decided, 1 not linearizable, about 20.0 s left\n',
@@ -30,18 +30,18 @@ test('a long check reports the bytes read, the keys decided and the remaining ti
 test('a short check prints no progress, and the progress line is erased at the end', () => {
   let now = 0;
   const stream = fakeOutput({ columns: 80 });
-  const said: string[] = [];
-  stream.write = (text) => said.push(String(text)) > 0;
+  const output: string[] = [];
+  stream.write = (text) => output.push(String(text)) > 0;
   {
     using progress = new CheckProgress('-', { stream, now: () => now });
     now = SECOND;
     progress.read({ position: 5, size: undefined });
-    expect(said).toEqual([]);
+    expect(output).toEqual([]);
     now = 3 * SECOND;
     progress.read({ position: 5, size: undefined });
-    expect(said).toEqual(['-\n  5 B read\n']);
+    expect(output).toEqual(['-\n  5 B read\n']);
   }
-  expect(said.at(-1)).toContain('\u001B[J');
+  expect(output.at(-1)).toContain('\u001B[J');
 });
 
 test('on a terminal, a progress bar shows the bytes read and then the keys decided', () => {
@@ -52,10 +52,10 @@ test('on a terminal, a progress bar shows the bytes read and then the keys decid
   using progress = new CheckProgress('big.jsonl', { stream, now: () => now });
   now = 10 * SECOND;
   progress.read({ position: 512, size: 1024 });
-  expect(terminal.shown).toBe(
-    `big.jsonl\n  ${bar(0.5, 24)}  512 B of 1 KiB read, about 10.0 s left`,
+  expect(terminal.screen).toBe(
+    `big.jsonl\n  ${progressBar(0.5, 24)}  512 B of 1 KiB read, about 10.0 s left`,
   );
   now = 20 * SECOND;
   progress.decided({ keysDecided: 3, keysTotal: 4, keysInvalid: 0 });
-  expect(terminal.shown).toBe(`big.jsonl\n  ${bar(0.75, 24)}  3 of 4 keys decided`);
+  expect(terminal.screen).toBe(`big.jsonl\n  ${progressBar(0.75, 24)}  3 of 4 keys decided`);
 });

@@ -1,8 +1,8 @@
 import type { JudgeProgress } from '../../analysis/judge/decide-all.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
-import type { OutputStream } from '../../report/text/coloured.ts';
-import { bar, isLive, LiveBlock } from '../../report/text/live-block.ts';
+import type { OutputStream } from '../../report/text/terminal.ts';
+import { progressBar, isLive, LiveBlock } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
 /** A check that finishes within this time prints no progress. */
@@ -81,7 +81,7 @@ export class CheckProgress implements Disposable {
     const line = `${what}${isSoon ? '' : `, about ${formatDuration(leftNs)} left`}`;
     if (this.#block === undefined) this.#stream.write(`${this.#file}: ${line}\n`);
     else {
-      const drawn = share === undefined ? '' : `${bar(share, BAR_COLUMNS)}  `;
+      const drawn = share === undefined ? '' : `${progressBar(share, BAR_COLUMNS)}  `;
       this.#block.draw([this.#file, `  ${drawn}${line}`]);
     }
   }

@@ -1,8 +1,12 @@
 import { errorMessage } from '../../lib/text.ts';
 import type { DateOrder, EventOrder, FormatName, Json, TimeUnit } from '../../../checker/index.ts';
-import type { FirstState, FirstStates, Reading } from '../../analysis/histories/read.ts';
+import type {
+  InitialState,
+  InitialStates,
+  HistoryReadSettings,
+} from '../../analysis/histories/read.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { integerFlag } from '../../experiments/run/flag-values.ts';
+import { parseIntegerFlag } from '../../experiments/run/flag-values.ts';
 
 export interface ReadFlags {
   readonly format?: string;
@@ -21,17 +25,19 @@ export interface ReadFlags {
 }
 
 /** @throws UserError (`usage`) GONG-E261, GONG-E262, GONG-E263 */
-export async function readingOf(flags: ReadFlags): Promise<Reading> {
+export async function parseReadFlags(flags: ReadFlags): Promise<HistoryReadSettings> {
   const { format, nil, initial = [], total, values, independent, mapping } = flags;
   const { timeUnit, dates, decimal, order } = flags;
-  const beginnings = [initial, total === undefined ? [] : totalFlag(total)].flat();
+  const initialStates = [initial, total === undefined ? [] : totalFlag(total)].flat();
   // The initial state must be comparable with the values of the history.
-  const spelled =
+  const normalize =
     values === 'text' ? (await import('../../../checker/index.ts')).plainTexts : undefined;
   return {
     ...(format === undefined ? {} : { format: await formatFlag(format) }),
     ...(nil === undefined ? {} : { nil, isMissingValueNil: nil === 'absent' }),
-    ...(beginnings.length === 0 ? {} : { firstStates: initialFlags(beginnings, spelled) }),
+    ...(initialStates.length === 0
+      ? {}
+      : { firstStates: parseInitialFlags(initialStates, normalize) }),
     ...(values === undefined ? {} : { values }),
     ...(independent === undefined ? {} : { isIndependent: independent }),
     ...(timeUnit === undefined ? {} : { timeUnit }),
@@ -41,7 +47,10 @@ export async function readingOf(flags: ReadFlags): Promise<Reading> {
     ...(mapping === undefined
       ? {}
       : {
-          mapping: (await import('./mapping-file.ts')).parseMapping(mapping, await textOf(mapping)),
+          mapping: (await import('./mapping-file.ts')).parseMapping(
+            mapping,
+            await readMappingFile(mapping),
+          ),
         }),
   };
 }
@@ -58,30 +67,30 @@ async function formatFlag(name: string): Promise<FormatName> {
 }
 
 function totalFlag(text: string): string {
-  return String(integerFlag('--total', text, { min: 0, max: Number.MAX_SAFE_INTEGER }));
+  return String(parseIntegerFlag('--total', text, { min: 0, max: Number.MAX_SAFE_INTEGER }));
 }
 
 /** Parses `--initial`. JSON or `unknown` applies to all keys; any other value must be KEY=VALUE. */
-function initialFlags(
+function parseInitialFlags(
   texts: readonly string[],
-  spelled = (state: Json): Json => state,
-): FirstStates {
-  const respelled = (first: FirstState): FirstState =>
-    first.type === 'known' ? { ...first, state: spelled(first.state) } : first;
-  let all: FirstState | undefined;
-  const byKey = new Map<string, FirstState>();
+  normalize = (state: Json): Json => state,
+): InitialStates {
+  const normalizeState = (first: InitialState): InitialState =>
+    first.type === 'known' ? { ...first, state: normalize(first.state) } : first;
+  let all: InitialState | undefined;
+  const byKey = new Map<string, InitialState>();
   for (const text of texts) {
-    const state = stateOf(text);
-    if (state !== undefined) all = respelled(state);
+    const state = parseState(text);
+    if (state !== undefined) all = normalizeState(state);
     else {
-      const [key, its] = keyAndState(text);
-      byKey.set(key, respelled(its));
+      const [key, its] = parseKeyAndState(text);
+      byKey.set(key, normalizeState(its));
     }
   }
   return { all, byKey };
 }
 
-function stateOf(text: string): FirstState | undefined {
+function parseState(text: string): InitialState | undefined {
   if (text === 'unknown') return { type: 'unknown' };
   try {
     return { type: 'known', state: JSON.parse(text) as Json };
@@ -91,9 +100,9 @@ function stateOf(text: string): FirstState | undefined {
 }
 
 /** Splits KEY=VALUE. Both the key and the value may contain an equals sign. */
-function keyAndState(text: string): readonly [string, FirstState] {
+function parseKeyAndState(text: string): readonly [string, InitialState] {
   for (let at = text.indexOf('='); at > 0; at = text.indexOf('=', at + 1)) {
-    const state = stateOf(text.slice(at + 1));
+    const state = parseState(text.slice(at + 1));
     if (state !== undefined) return [text.slice(0, at), state];
   }
   throw usageError({
@@ -104,7 +113,7 @@ function keyAndState(text: string): readonly [string, FirstState] {
   });
 }
 
-async function textOf(file: string): Promise<string> {
+async function readMappingFile(file: string): Promise<string> {
   const { readTextFile } = await import('../../results/text-file.ts');
   try {
     return readTextFile(file);

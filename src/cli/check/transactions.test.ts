@@ -3,12 +3,15 @@ import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { linesOf, shortly } from '../../../checker/transactions/testing/small-history.ts';
+import {
+  toJsonLines,
+  parseTransactions,
+} from '../../../checker/transactions/testing/small-history.ts';
 import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
 import { CORPUS } from '../../dev/testing/needs.ts';
 import { present } from '../../dev/testing/present.ts';
 
-const DOOR = join(import.meta.dirname, '../gong.mjs');
+const ENTRY_POINT = join(import.meta.dirname, '../gong.mjs');
 const WRITE_SKEW = [
   '{"type":"invoke","process":1,"f":"txn","value":[["r","x",null],["append","y",1]]}',
   '{"type":"invoke","process":2,"f":"txn","value":[["r","y",null],["append","x",1]]}',
@@ -18,7 +21,7 @@ const WRITE_SKEW = [
 ].join('\n');
 
 function gong(args: readonly string[], input: string | Buffer = WRITE_SKEW) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, 'check', ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, 'check', ...args], {
     input,
     encoding: 'utf8',
   });
@@ -97,7 +100,7 @@ test.each([
 ])(
   'register transactions with $name are checked for linearizability as one object',
   ({ texts, args }) => {
-    const { code, out } = gong(['-', ...args], linesOf(shortly(texts), 'registers'));
+    const { code, out } = gong(['-', ...args], toJsonLines(parseTransactions(texts), 'registers'));
     expect(out).toContain('LINEARIZABLE');
     expect(code).toBe(0);
   },
@@ -105,7 +108,7 @@ test.each([
 
 test('concatenated logs are checked in timestamp order', () => {
   const times = [30, 40, 10, 20];
-  const text = linesOf(shortly(['ax1', 'rx'])).replaceAll(
+  const text = toJsonLines(parseTransactions(['ax1', 'rx'])).replaceAll(
     /"index":\d/g,
     () => `"time":${times.shift()}`,
   );
@@ -116,7 +119,7 @@ test('concatenated logs are checked in timestamp order', () => {
 test('checking list transactions does not load the linearizability checker', () => {
   const hook =
     'import m from "node:module"; m.registerHooks({ load: (url, its, next) => (console.error(url), next(url, its)) })';
-  const args = ['--import', `data:text/javascript,${hook}`, DOOR, 'check', '-'];
+  const args = ['--import', `data:text/javascript,${hook}`, ENTRY_POINT, 'check', '-'];
   const { stderr } = spawnSync(process.execPath, args, { input: WRITE_SKEW, encoding: 'utf8' });
   expect(stderr).toContain('checker/transactions/index.ts');
   expect(stderr).not.toContain('checker/index.ts');
@@ -153,8 +156,8 @@ test.each([[[]], [['--order', 'lines']]])(
 );
 
 test('a history in which no transaction completed proves nothing', () => {
-  const begun = WRITE_SKEW.slice(0, WRITE_SKEW.indexOf('{"type":"ok"'));
-  const { code, out, error } = gong(['-'], begun);
+  const invocations = WRITE_SKEW.slice(0, WRITE_SKEW.indexOf('{"type":"ok"'));
+  const { code, out, error } = gong(['-'], invocations);
   expect(code).toBe(5);
   expect(out).toContain('NOTHING PROVED');
   expect(error).toContain('GONG-E107');

@@ -53,7 +53,9 @@ export function addCompare(context: CommandContext): void {
     .option('--verbose', VERBOSE_HELP);
   inheritRunOptions(compare, run);
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
-    const { compareVerb } = await import('../../experiments/compare/compare.ts');
-    setExit(await compareVerb(directories, { flags, argv, perform, ...readRunArgs(compare, run) }));
+    const { runCompareCommand } = await import('../../experiments/compare/compare.ts');
+    setExit(
+      await runCompareCommand(directories, { flags, argv, perform, ...readRunArgs(compare, run) }),
+    );
   });
 }

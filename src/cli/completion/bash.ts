@@ -1,8 +1,8 @@
-import type { KnownCommand } from './commands.ts';
+import type { CompletionCommand } from './commands.ts';
 import { posixTable } from './posix.ts';
 
 /** Generates the bash completion script. The script also works with bash 3.2, which macOS ships. */
-export function bashScript(commands: readonly KnownCommand[]): string {
+export function bashScript(commands: readonly CompletionCommand[]): string {
   return `# Bash completion for gong. To install it:
 #   mkdir -p ~/.local/share/bash-completion/completions
 #   npx gong completion bash > ~/.local/share/bash-completion/completions/gong

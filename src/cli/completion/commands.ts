@@ -1,74 +1,85 @@
 import type { Argument, Command, Option } from 'commander';
 
-export interface Taken {
+export interface AcceptedValues {
   readonly words: readonly string[];
   readonly paths: 'files' | 'directories' | undefined;
   readonly isList: boolean;
 }
 
-export interface KnownOption {
+export interface CompletionOption {
   /** The long and short names, such as `--json` and `-V`. */
   readonly names: readonly string[];
   readonly about: string;
   /** Undefined if the option takes no value. */
-  readonly takes: Taken | undefined;
+  readonly takes: AcceptedValues | undefined;
 }
 
-export interface KnownCommand {
+export interface CompletionCommand {
   /** The subcommand path, such as `image build`; empty for gong itself. */
-  readonly place: string;
+  readonly commandPath: string;
   readonly verbs: ReadonlyMap<string, string>;
-  readonly options: readonly KnownOption[];
+  readonly options: readonly CompletionOption[];
   /** The values of the positional argument; undefined if the command has none. */
-  readonly takes: Taken | undefined;
+  readonly takes: AcceptedValues | undefined;
 }
 
 /** Options that take a built-in name or the path of a module. */
 const NAME_OR_FILE = /^(?:.* --target|check --model)$/;
 
-type Words = ReadonlyMap<string, readonly string[]>;
+type CompletionsByPath = ReadonlyMap<string, readonly string[]>;
 
 /** Lists every command of the parser with the completions of its options and arguments. */
-export function commandsOf(program: Command, words: Words): readonly KnownCommand[] {
-  return described(program, '', words);
+export function listCommands(
+  program: Command,
+  words: CompletionsByPath,
+): readonly CompletionCommand[] {
+  return describeCommand(program, '', words);
 }
 
-function described(command: Command, place: string, words: Words): readonly KnownCommand[] {
+function describeCommand(
+  command: Command,
+  commandPath: string,
+  words: CompletionsByPath,
+): readonly CompletionCommand[] {
   const help = command.createHelp();
   const verbs = help.visibleCommands(command);
-  const at = (name: string): string => `${place} ${name}`.trimStart();
+  const at = (name: string): string => `${commandPath} ${name}`.trimStart();
   const [argument] = command.registeredArguments;
   return [
     {
-      place,
-      verbs: new Map(verbs.map((verb) => [verb.name(), brief(verb.description())])),
+      commandPath,
+      verbs: new Map(verbs.map((verb) => [verb.name(), firstClause(verb.description())])),
       options: help.visibleOptions(command).map((option) => ({
         names: [option.long, option.short].filter((name) => name !== undefined),
-        about: brief(option.description),
-        takes: takenBy(option, at(option.long ?? ''), words),
+        about: firstClause(option.description),
+        takes: optionValues(option, at(option.long ?? ''), words),
       })),
       takes:
         argument === undefined
           ? undefined
-          : taken(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
+          : acceptedValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
     },
-    ...command.commands.flatMap((verb) => described(verb, at(verb.name()), words)),
+    ...command.commands.flatMap((verb) => describeCommand(verb, at(verb.name()), words)),
   ];
 }
 
-/** @param place - the command and the option, such as `run --target` */
-function takenBy(option: Option, place: string, words: Words): Taken | undefined {
+/** @param commandPath - the command and the option, such as `run --target` */
+function optionValues(
+  option: Option,
+  commandPath: string,
+  words: CompletionsByPath,
+): AcceptedValues | undefined {
   if (!option.required && !option.optional) return undefined;
-  const form = NAME_OR_FILE.test(place) ? '<file>' : (/<.*/.exec(option.flags)?.[0] ?? '');
-  return taken(form, option, words.get(place));
+  const form = NAME_OR_FILE.test(commandPath) ? '<file>' : (/<.*/.exec(option.flags)?.[0] ?? '');
+  return acceptedValues(form, option, words.get(commandPath));
 }
 
 /** @param form - the placeholder in the help; `<file>`, `<path>` and `<dir>` complete paths */
-function taken(
+function acceptedValues(
   form: string,
   { argChoices }: Pick<Option | Argument, 'argChoices'>,
   words: readonly string[] = argChoices ?? [],
-): Taken {
+): AcceptedValues {
   const isFile = /^<(files?|path)>/.test(form);
   return {
     words,
@@ -78,6 +89,6 @@ function taken(
 }
 
 /** Shortens a description to its first clause, so that it fits in a completion menu. */
-function brief(text: string): string {
+function firstClause(text: string): string {
   return text.split(/[:;(]|, /)[0]?.trim() ?? '';
 }

@@ -7,46 +7,50 @@ import { MODELS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { type Shell, SHELLS } from './shells.ts';
-import { knownWords } from './words.ts';
+import { listCompletions } from './values.ts';
 
-const DOOR = path.join(import.meta.dirname, '../gong.mjs');
+const ENTRY_POINT = path.join(import.meta.dirname, '../gong.mjs');
 
-let place: string;
+let directory: string;
 const scripts = new Map<string, string>();
 beforeAll(() => {
-  place = mkdtempSync(path.join(tmpdir(), 'gong-completion-'));
+  directory = mkdtempSync(path.join(tmpdir(), 'gong-completion-'));
   for (const name of ['my target.ts', 'history.jsonl', 'cut.sh']) {
-    writeFileSync(path.join(place, name), '');
+    writeFileSync(path.join(directory, name), '');
   }
-  mkdirSync(path.join(place, 'results'));
+  mkdirSync(path.join(directory, 'results'));
   for (const shell of SHELLS) {
-    const script = execFileSync(process.execPath, [DOOR, 'completion', shell], {
+    const script = execFileSync(process.execPath, [ENTRY_POINT, 'completion', shell], {
       encoding: 'utf8',
     });
     scripts.set(shell, script);
-    writeFileSync(path.join(place, `.${shell}`), script);
+    writeFileSync(path.join(directory, `.${shell}`), script);
   }
 });
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const hasShell = (shell: string): boolean => spawnSync(shell, ['-c', 'true']).status === 0;
 
 /** For each shell, a script that prints the completions of the partial line in `$LINE`. */
-const OFFERS = {
+const COMPLETION_SCRIPTS = {
   // This mimics Tab in bash, which splits words at colons and equals signs.
   bash: `source .bash; COMP_LINE=$LINE COMP_POINT=\${#LINE}; _gong; printf '%s\\n' "\${COMPREPLY[@]}"`,
   // The zsh widgets need a terminal, so only the lookup functions are tested.
   zsh: `compdef() {}; source .zsh; _gong_place \${=LINE}; _gong_known \${\${=LINE}[-1]}; print -l \${=given} $paths`,
   fish: 'source .fish; complete -C "$LINE"',
 } as const;
-const PLAIN = { bash: '--norc', zsh: '-f', fish: '--no-config' } as const;
+const NO_CONFIG_FLAGS = { bash: '--norc', zsh: '-f', fish: '--no-config' } as const;
 
-function offered(shell: Shell, line: string): readonly string[] {
-  const { stdout, stderr } = spawnSync(shell, [PLAIN[shell], '-c', OFFERS[shell]], {
-    cwd: place,
-    encoding: 'utf8',
-    env: { ...process.env, HOME: place, LINE: line },
-  });
+function complete(shell: Shell, line: string): readonly string[] {
+  const { stdout, stderr } = spawnSync(
+    shell,
+    [NO_CONFIG_FLAGS[shell], '-c', COMPLETION_SCRIPTS[shell]],
+    {
+      cwd: directory,
+      encoding: 'utf8',
+      env: { ...process.env, HOME: directory, LINE: line },
+    },
+  );
   expect(stderr).toBe('');
   // Fish appends a description after a tab.
   return stdout.split('\n').flatMap((one) => (one === '' ? [] : [one.split('\t')[0] ?? '']));
@@ -76,7 +80,7 @@ test.each([
   ['gong nemeses ', [...nemeses.keys()]],
   ['gong completion ', [...SHELLS]],
 ])('bash completes "%s" with the valid values', (line, words) => {
-  expect(offered('bash', line)).toEqual(words);
+  expect(complete('bash', line)).toEqual(words);
 });
 
 test.skipIf(!hasShell('fish')).each([
@@ -91,7 +95,7 @@ test.skipIf(!hasShell('fish')).each([
   ['gong run --results-dir ', ['results/']],
   ['gong check his', ['history.jsonl']],
 ])('fish completes "%s" with the valid values', (line, words) => {
-  expect(offered('fish', line)).toEqual(words);
+  expect(complete('fish', line)).toEqual(words);
 });
 
 test.skipIf(!hasShell('zsh')).each([
@@ -100,12 +104,12 @@ test.skipIf(!hasShell('zsh')).each([
   ['image build --from', ['official', 'packages']],
   ['report', ['directories']],
 ])('the zsh script lists the valid values after "%s"', (line, words) => {
-  expect(offered('zsh', line)).toEqual(words);
+  expect(complete('zsh', line)).toEqual(words);
 });
 
 test.each(SHELLS)('%s parses its completion script without errors', (shell) => {
   if (!hasShell(shell)) return;
-  const checked = spawnSync(shell, ['-n', `.${shell}`], { cwd: place, encoding: 'utf8' });
+  const checked = spawnSync(shell, ['-n', `.${shell}`], { cwd: directory, encoding: 'utf8' });
   expect(checked).toMatchObject({ status: 0, stderr: '' });
 });
 
@@ -114,7 +118,7 @@ test.each(SHELLS)(
   (shell) => {
     const script = scripts.get(shell) ?? '';
     expect(script.split('\n').slice(0, 5).join('\n')).toContain(`npx gong completion ${shell} >`);
-    const known = [...knownWords()];
+    const known = [...listCompletions()];
     for (const [, words] of known) for (const word of words) expect(script).toContain(word);
     // Completions for an option that no command has would be dropped silently.
     const options = known.flatMap(([where]) => / --(.*)$/.exec(where)?.[1] ?? []);
@@ -123,13 +127,13 @@ test.each(SHELLS)(
 );
 
 test('no completion needs shell quoting', () => {
-  for (const words of knownWords().values()) {
+  for (const words of listCompletions().values()) {
     for (const word of words) expect(word).toMatch(/^[\w.:=/-]+$/);
   }
 });
 
 test('gong completion rejects an unknown shell and lists the supported shells', () => {
-  const { status, stderr } = spawnSync(process.execPath, [DOOR, 'completion', 'tcsh'], {
+  const { status, stderr } = spawnSync(process.execPath, [ENTRY_POINT, 'completion', 'tcsh'], {
     encoding: 'utf8',
   });
   expect(status).toBe(64);

@@ -1,19 +1,19 @@
 import type { Command } from 'commander';
 import { bashScript } from './bash.ts';
-import { commandsOf, type KnownCommand } from './commands.ts';
+import { listCommands, type CompletionCommand } from './commands.ts';
 import { fishScript } from './fish.ts';
 import type { Shell } from './shells.ts';
-import { knownWords } from './words.ts';
+import { listCompletions } from './values.ts';
 import { zshScript } from './zsh.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
-const SCRIPTS: Readonly<Record<Shell, (commands: readonly KnownCommand[]) => string>> = {
+const SCRIPTS: Readonly<Record<Shell, (commands: readonly CompletionCommand[]) => string>> = {
   bash: bashScript,
   zsh: zshScript,
   fish: fishScript,
 };
 
 export function completionVerb(shell: Shell, program: Command): ExitCode {
-  process.stdout.write(SCRIPTS[shell](commandsOf(program, knownWords())));
+  process.stdout.write(SCRIPTS[shell](listCommands(program, listCompletions())));
   return EXIT.pass;
 }

@@ -1,7 +1,9 @@
-import type { KnownCommand, KnownOption, Taken } from './commands.ts';
+import type { CompletionCommand, CompletionOption, AcceptedValues } from './commands.ts';
 
-export function fishScript(commands: readonly KnownCommand[]): string {
-  const places = commands.filter(({ place }) => place !== '').map(({ place }) => `' ${place}'`);
+export function fishScript(commands: readonly CompletionCommand[]): string {
+  const commandPaths = commands
+    .filter(({ commandPath }) => commandPath !== '')
+    .map(({ commandPath }) => `' ${commandPath}'`);
   return `# Fish completion for gong. To install it:
 #   npx gong completion fish > ~/.config/fish/completions/gong.fish
 # If you run gong with npx: alias --save gong 'npx gong'
@@ -10,7 +12,7 @@ export function fishScript(commands: readonly KnownCommand[]): string {
 function __gong_at
     set -l at ''
     for word in (commandline -opc)[2..-1]
-        if contains -- "$at $word" ${places.join(' ')}
+        if contains -- "$at $word" ${commandPaths.join(' ')}
             set at "$at $word"
         end
     end
@@ -18,41 +20,47 @@ function __gong_at
 end
 
 complete -c gong -f
-${commands.flatMap(linesOf).join('\n')}
+${commands.flatMap(formatCommand).join('\n')}
 `;
 }
 
-function linesOf({ place, verbs, options, takes }: KnownCommand): readonly string[] {
-  const begin = `complete -c gong -n ${quoted(`__gong_at '${place === '' ? '' : ` ${place}`}'`)}`;
+function formatCommand({
+  commandPath,
+  verbs,
+  options,
+  takes,
+}: CompletionCommand): readonly string[] {
+  const begin = `complete -c gong -n ${quote(`__gong_at '${commandPath === '' ? '' : ` ${commandPath}`}'`)}`;
   return [
-    ...[...verbs].map(([verb, about]) => `${begin} -a ${verb} -d ${quoted(about)}`),
-    ...(takes === undefined ? [] : [`${begin}${valueOf(takes)}`]),
-    ...options.map((option) => `${begin}${optionOf(option)}`),
+    ...[...verbs].map(([verb, about]) => `${begin} -a ${verb} -d ${quote(about)}`),
+    ...(takes === undefined ? [] : [`${begin}${formatValues(takes)}`]),
+    ...options.map((option) => `${begin}${formatOption(option)}`),
   ];
 }
 
-function optionOf({ names, about, takes }: KnownOption): string {
+function formatOption({ names, about, takes }: CompletionOption): string {
   const flags = names.map((name) =>
     name.startsWith('--') ? ` -l ${name.slice(2)}` : ` -s ${name.slice(1)}`,
   );
-  const value = takes === undefined ? '' : ` ${hasPaths(takes) ? '-r' : '-x'}${valueOf(takes)}`;
-  return `${flags.join('')}${value} -d ${quoted(about)}`;
+  const value =
+    takes === undefined ? '' : ` ${hasPaths(takes) ? '-r' : '-x'}${formatValues(takes)}`;
+  return `${flags.join('')}${value} -d ${quote(about)}`;
 }
 
 /** A completion that ends with a colon is followed by a path. */
-function hasPaths({ words, paths }: Taken): boolean {
+function hasPaths({ words, paths }: AcceptedValues): boolean {
   return paths === 'files' || words.some((word) => word.endsWith(':'));
 }
 
 /** Formats the value completions for fish. `-F` adds file names to the listed words. */
-function valueOf({ words, paths, isList }: Taken): string {
+function formatValues({ words, paths, isList }: AcceptedValues): string {
   if (isList)
-    return ` -a ${quoted(`(__fish_complete_list , "string split ' ' '${words.join(' ')}'")`)}`;
+    return ` -a ${quote(`(__fish_complete_list , "string split ' ' '${words.join(' ')}'")`)}`;
   const directories = paths === 'directories' ? ['(__fish_complete_directories)'] : [];
   const all = [...words, ...directories].join(' ');
-  return `${paths === 'files' ? ' -F' : ''}${all === '' ? '' : ` -a ${quoted(all)}`}`;
+  return `${paths === 'files' ? ' -F' : ''}${all === '' ? '' : ` -a ${quote(all)}`}`;
 }
 
-function quoted(text: string): string {
+function quote(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", String.raw`\'`)}'`;
 }

@@ -1,7 +1,7 @@
-import type { KnownCommand } from './commands.ts';
+import type { CompletionCommand } from './commands.ts';
 import { posixTable } from './posix.ts';
 
-export function zshScript(commands: readonly KnownCommand[]): string {
+export function zshScript(commands: readonly CompletionCommand[]): string {
   return `#compdef gong
 # Zsh completion for gong. To install it, write it into a directory of $fpath:
 #   mkdir -p ~/.zfunc && npx gong completion zsh > ~/.zfunc/_gong

@@ -22,7 +22,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 const output = join(directory, 'history.jsonl');
 
-function fileOf(name: string, text: string | Uint8Array): string {
+function writeInput(name: string, text: string | Uint8Array): string {
   const file = join(directory, name);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
@@ -35,26 +35,26 @@ const STALE = `[{:process 0 :type :invoke :f :write :value 1}
  {:process 1 :type :ok :f :read :value 0}]`;
 
 test('a converted history can be checked', async () => {
-  const file = fileOf('stale.edn', STALE);
+  const file = writeInput('stale.edn', STALE);
   expect(await convertVerb([file], { output, nil: 'unknown', initial: '0' })).toBe(0);
   expect((await judgeFile(output)).verdict).toMatchObject({ valid: false, completed: 3 });
   // A chunk boundary may fall inside a multi-byte character.
   const large = `["é${'ü'.repeat(100_000)}"]`;
-  const long = fileOf('long.edn', `{:process 0 :type :invoke :f :write :value ${large}}`);
+  const long = writeInput('long.edn', `{:process 0 :type :invoke :f :write :value ${large}}`);
   expect(await convertVerb([long], { output, nil: 'unknown' })).toBe(0);
   expect(JSON.parse(readFileSync(output, 'utf8'))).toMatchObject({ value: JSON.parse(large) });
 });
 
 test('a round trip through CSV, EDN and compression preserves the history', async () => {
   const own = join(directory, 'own.jsonl');
-  await convertVerb([fileOf('stale.edn', STALE)], { output: own, nil: 'absent' });
+  await convertVerb([writeInput('stale.edn', STALE)], { output: own, nil: 'absent' });
   const first = readFileSync(own, 'utf8');
   let from = own;
   for (const name of ['a.csv', 'b.edn', 'c.jsonl']) {
     const to = join(directory, name);
     expect(await convertVerb([from], { output: to })).toBe(0);
     const packed = name === 'a.csv' ? gzipSync : zstdCompressSync;
-    from = fileOf(`${name}.packed`, packed(readFileSync(to)));
+    from = writeInput(`${name}.packed`, packed(readFileSync(to)));
   }
   expect(readFileSync(join(directory, 'c.jsonl'), 'utf8')).toBe(first);
   const unknown = convertVerb([own], { to: 'xml' });
@@ -71,7 +71,7 @@ test.each([
   'the invalid input %s is rejected and the existing output file is unchanged',
   async (name, text, code, what) => {
     writeFileSync(output, 'as it was');
-    const file = fileOf(name, text);
+    const file = writeInput(name, text);
     const refused = expect(convertVerb([file], { output, nil: 'unknown' })).rejects;
     await refused.toMatchObject({ code, message: expect.stringMatching(what) });
     expect(readFileSync(output, 'utf8')).toBe('as it was');
@@ -81,7 +81,7 @@ test.each([
 test('convert rejects a missing file and an invalid --initial value', async () => {
   const gone = convertVerb([join(directory, 'gone')], { output, nil: 'unknown' });
   await expect(gone).rejects.toMatchObject({ code: 'GONG-E101' });
-  const file = fileOf('stale.edn', STALE);
+  const file = writeInput('stale.edn', STALE);
   const wrong = convertVerb([file], { output, nil: 'unknown', initial: 'zero' });
   await expect(wrong).rejects.toMatchObject({ code: 'GONG-E261' });
 });
@@ -91,7 +91,7 @@ test.each([
   ['a file in place of a directory', 'stale.edn/a.csv'],
   ['a name that is too long', 'a'.repeat(300)],
 ])('an output path with %s gives an error that points to --output', async (_, name) => {
-  const file = fileOf('stale.edn', STALE);
+  const file = writeInput('stale.edn', STALE);
   const refused = convertVerb([file], { output: join(directory, name), nil: 'unknown' });
   const fix = expect.stringContaining('--output');
   await expect(refused).rejects.toMatchObject({ code: 'GONG-E041', fix });
@@ -101,20 +101,20 @@ test('convert exits with 0 when the reader closes the pipe early', async () => {
   const write = (type: string, i: number): string =>
     `{:process 0 :type ${type} :f :write :value ${i}}\n`;
   const writes = Array.from({ length: 40_000 }, (_, i) => write(':invoke', i) + write(':ok', i));
-  const file = fileOf('large.edn', writes.join(''));
+  const file = writeInput('large.edn', writes.join(''));
   const child = spawn(process.execPath, ['src/cli/gong.mjs', 'convert', file]);
-  let said = '';
-  child.stderr.on('data', (chunk) => (said += String(chunk)));
+  let warnings = '';
+  child.stderr.on('data', (chunk) => (warnings += String(chunk)));
   await once(child.stdout, 'data');
   child.stdout.destroy();
-  expect([await once(child, 'close'), said]).toEqual([[0, null], '']);
+  expect([await once(child, 'close'), warnings]).toEqual([[0, null], '']);
 });
 
 test('a corrupt input does not stop the conversion of the other files into a directory', () => {
   const files = [
-    fileOf('store/monday/history.edn', STALE),
-    fileOf('store/tuesday/history.edn', STALE.slice(0, -3)),
-    fileOf('store/tuesday/again/history.edn.gz', gzipSync(STALE)),
+    writeInput('store/monday/history.edn', STALE),
+    writeInput('store/tuesday/history.edn', STALE.slice(0, -3)),
+    writeInput('store/tuesday/again/history.edn.gz', gzipSync(STALE)),
   ];
   const into = join(directory, 'made/for-them');
   const flags = ['--to', 'txt', '--nil', 'unknown', '--initial', '0'];
@@ -139,7 +139,7 @@ test('a corrupt input does not stop the conversion of the other files into a dir
 test('a single file can be converted into an existing directory', async () => {
   const into = join(directory, 'there');
   mkdirSync(into);
-  const file = fileOf('one/stale.edn', STALE);
+  const file = writeInput('one/stale.edn', STALE);
   expect(await convertVerb([file], { output: into, nil: 'unknown' })).toBe(0);
   expect(readdirSync(into)).toEqual(['stale.jsonl']);
 });
@@ -163,11 +163,11 @@ test('an interrupted conversion leaves no partial file', async () => {
   const folder = join(directory, 'interrupted');
   mkdirSync(folder);
   const watcher = watch(folder);
-  const begun = once(watcher, 'change');
+  const firstChange = once(watcher, 'change');
   const to = join(folder, 'history.jsonl');
   const child = spawn(process.execPath, ['src/cli/gong.mjs', 'convert', '-', '--output', to]);
   child.stdin.write(STALE.slice(0, -1));
-  await begun;
+  await firstChange;
   watcher.close();
   expect(readdirSync(folder)).toHaveLength(1);
   child.kill('SIGTERM');
@@ -178,7 +178,7 @@ test('an interrupted conversion leaves no partial file', async () => {
 });
 
 test('extensions of inputs and outputs may be in any letter case', async () => {
-  const packed = fileOf('case/RUN.EDN.GZ', gzipSync(STALE));
+  const packed = writeInput('case/RUN.EDN.GZ', gzipSync(STALE));
   const [upper, lower] = [join(directory, 'case/upper.CSV'), join(directory, 'case/lower.csv')];
   for (const file of [upper, lower]) await convertVerb([packed], { output: file, nil: 'absent' });
   expect(readFileSync(upper, 'utf8')).toBe(readFileSync(lower, 'utf8'));
@@ -186,7 +186,7 @@ test('extensions of inputs and outputs may be in any letter case', async () => {
   expect(readdirSync(join(directory, 'case/out'))).toEqual(['RUN.jsonl']);
 });
 
-function converted(text: string, ...args: readonly string[]) {
+function convertStdin(text: string, ...args: readonly string[]) {
   const gong = join(import.meta.dirname, '../gong.mjs');
   return spawnSync(process.execPath, [gong, 'convert', '-', ...args], {
     input: text,
@@ -202,8 +202,8 @@ test('conversion preserves the meaning of a nil read in a transaction', async ()
       )
       .join('');
   const ofElle = serial('[[:w :k 1]]', '[[:r :k nil]]');
-  expect(converted(ofElle).stdout).toContain('["r","k",null]');
-  const ofKnossos = fileOf('twice.edn', serial('[[:w :k 1]]', '[[:w :k 1]]', '[[:r :k nil]]'));
+  expect(convertStdin(ofElle).stdout).toContain('["r","k",null]');
+  const ofKnossos = writeInput('twice.edn', serial('[[:w :k 1]]', '[[:w :k 1]]', '[[:r :k nil]]'));
   expect(await convertVerb([ofKnossos], { output })).toBe(0);
   expect((await judgeFile(output)).verdict.valid).toBe(true);
 });
@@ -211,13 +211,13 @@ test('conversion preserves the meaning of a nil read in a transaction', async ()
 test('convert warns when it splits one client into several processes', () => {
   const table = (start: number) =>
     `process,f,value,start,end\na,write,1,1,2\na,read,1,${start},9\n`;
-  expect(converted(table(2)).stderr).toContain('session');
-  expect(converted(table(3)).stderr).not.toContain('session');
+  expect(convertStdin(table(2)).stderr).toContain('session');
+  expect(convertStdin(table(3)).stderr).not.toContain('session');
 });
 
 test('history.txt repeats the argument of a write, and invokes a read with nil', () => {
   const table = 'process,f,input,output,start,end\n0,put,a,old,1,2\n0,get,none,a,3,4\n';
-  expect(converted(table, '--to', 'txt').stdout).toBe(
+  expect(convertStdin(table, '--to', 'txt').stdout).toBe(
     '0\t:invoke\t:put\t"a"\n0\t:ok\t:put\t"a"\n0\t:invoke\t:get\tnil\n0\t:ok\t:get\t"a"\n',
   );
 });

@@ -3,11 +3,11 @@ import path from 'node:path';
 import { WRITERS, type WritableFormat } from '../../../checker/index.ts';
 import { findHistory, STANDARD_INPUT } from '../../analysis/histories/find-history.ts';
 import { defined } from '../../lib/assert.ts';
-import { type Conversion, convertFile, OTHER_OUTPUT } from './file.ts';
+import { type ConversionOptions, convertFile, OUTPUT_PATH_FIX } from './file.ts';
 import { convertedNames } from './names.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { exitCodeOf, failureMessage, stackOf, usageError } from '../../lib/failure-message.ts';
-import { type ReadFlags, readingOf } from '../check/read-flags.ts';
+import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/failure-message.ts';
+import { type ReadFlags, parseReadFlags } from '../check/read-flags.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
@@ -33,11 +33,11 @@ export async function convertVerb(
 ): Promise<ExitCode> {
   const { output } = flags;
   const directory = output !== undefined && isDirectory(output) ? output : undefined;
-  const format = formatOf(flags, directory !== undefined);
+  const format = chooseOutputFormat(flags, directory !== undefined);
   const makeWriter = defined(WRITERS.get(format), 'a writable format');
-  const reading = await readingOf(flags);
-  if (directory === undefined && files.length > 1) throw severalInOne(files.length, output);
-  const histories = await Promise.all(files.map(historyAt));
+  const reading = await parseReadFlags(flags);
+  if (directory === undefined && files.length > 1) throw multipleInputsError(files.length, output);
+  const histories = await Promise.all(files.map(resolveHistoryPath));
   const [history = STANDARD_INPUT] = histories;
   const names = directory === undefined ? [] : convertedNames(histories, directory, format);
   // Standard output may be cut off anywhere, but no output file is left half written.
@@ -50,8 +50,8 @@ export async function convertVerb(
         isVerbose: flags.verbose === true,
       });
     }
-    const { remarks, losses } = await convertFile(history, output, conversion);
-    for (const remark of [...remarks, ...losses]) process.stderr.write(`${remark}\n`);
+    const { notes, losses } = await convertFile(history, output, conversion);
+    for (const note of [...notes, ...losses]) process.stderr.write(`${note}\n`);
     return EXIT.pass;
   } catch (error) {
     if (signals?.exit !== undefined) return signals.exit;
@@ -60,7 +60,7 @@ export async function convertVerb(
 }
 
 /** Finds the history in a directory or archive. Errors are left for the reader to report. */
-function historyAt(file: string): Promise<string> {
+function resolveHistoryPath(file: string): Promise<string> {
   return findHistory(file).then(
     ({ path: found }) => found,
     () => file,
@@ -71,22 +71,22 @@ function historyAt(file: string): Promise<string> {
 async function convertAll(
   files: readonly string[],
   names: readonly string[],
-  { isVerbose, ...conversion }: Conversion & { readonly isVerbose: boolean },
+  { isVerbose, ...conversion }: ConversionOptions & { readonly isVerbose: boolean },
 ): Promise<ExitCode> {
   const codes: ExitCode[] = [];
   for (const [i, name] of names.entries()) {
     const file = files[i] ?? '';
     try {
-      await makeDirectory(path.dirname(name), OTHER_OUTPUT);
-      const { remarks, losses } = await convertFile(file, name, conversion);
-      for (const remark of remarks) process.stderr.write(`${file}: ${remark}\n`);
+      await makeDirectory(path.dirname(name), OUTPUT_PATH_FIX);
+      const { notes, losses } = await convertFile(file, name, conversion);
+      for (const note of notes) process.stderr.write(`${file}: ${note}\n`);
       for (const loss of losses) process.stderr.write(`${name}: ${loss}\n`);
       process.stdout.write(`${name}\n`);
     } catch (error) {
       conversion.signal?.throwIfAborted();
       codes.push(exitCodeOf(error));
       process.stderr.write(failureMessage(error));
-      if (isVerbose) process.stderr.write(stackOf(error));
+      if (isVerbose) process.stderr.write(formatStack(error));
     }
   }
   return worstExit(codes);
@@ -103,9 +103,12 @@ function isDirectory(output: string): boolean {
 }
 
 /** Returns the format from `--to`, otherwise from the output file's extension, otherwise JSONL. */
-function formatOf({ to, output = '' }: ConvertFlags, isIntoDirectory: boolean): WritableFormat {
-  const told = to ?? (isIntoDirectory ? '' : path.extname(output).slice(1).toLowerCase());
-  for (const format of WRITERS.keys()) if (format === told) return format;
+function chooseOutputFormat(
+  { to, output = '' }: ConvertFlags,
+  isIntoDirectory: boolean,
+): WritableFormat {
+  const requested = to ?? (isIntoDirectory ? '' : path.extname(output).slice(1).toLowerCase());
+  for (const format of WRITERS.keys()) if (format === requested) return format;
   if (to === undefined) return 'jsonl';
   throw usageError({
     code: 'GONG-E260',
@@ -115,7 +118,7 @@ function formatOf({ to, output = '' }: ConvertFlags, isIntoDirectory: boolean): 
   });
 }
 
-function severalInOne(count: number, output: string | undefined): Error {
+function multipleInputsError(count: number, output: string | undefined): Error {
   return usageError({
     code: 'GONG-E267',
     what: `${count} histories cannot be written to ${output ?? 'standard output'}`,

@@ -1,22 +1,22 @@
 import type { HistoryWriter } from '../../../checker/index.ts';
-import { eventsByTime } from '../../analysis/histories/events-by-time.ts';
-import { historyEvents } from '../../analysis/histories/events.ts';
-import { eventsFromBeginning } from '../../analysis/judge/first-events.ts';
-import { settledReading } from '../../analysis/judge/settled-reading.ts';
-import type { Reading } from '../../analysis/histories/read.ts';
-import { writeWholeFrom } from '../../results/whole-file.ts';
+import { sortEventsByTime } from '../../analysis/histories/events-by-time.ts';
+import { streamHistoryEvents } from '../../analysis/histories/events.ts';
+import { streamWithInitialStates } from '../../analysis/judge/initial-events.ts';
+import { resolveStreamOptions } from '../../analysis/judge/stream-options.ts';
+import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
+import { streamAtomically } from '../../results/atomic-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-export interface Conversion {
-  readonly reading: Reading;
+export interface ConversionOptions {
+  readonly reading: HistoryReadSettings;
   readonly makeWriter: () => HistoryWriter;
   /** Aborts the conversion, even in the middle of a file. */
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Converted {
+export interface ConversionWarnings {
   /** Notes on how the input was parsed. */
-  readonly remarks: readonly string[];
+  readonly notes: readonly string[];
   /** Descriptions of the data that the output format cannot represent. */
   readonly losses: readonly string[];
 }
@@ -25,20 +25,20 @@ export interface Converted {
  * Converts one history. An existing output file is replaced only if the whole history can be read.
  *
  * @param output - undefined for standard output
- * @throws UserError GONG-E041, GONG-E107, the errors of `historyEvents`, or the signal's reason
+ * @throws UserError GONG-E041, GONG-E107, the errors of `streamHistoryEvents`, or the signal's reason
  */
 export async function convertFile(
   file: string,
   output: string | undefined,
-  { reading, makeWriter, signal }: Conversion,
-): Promise<Converted> {
+  { reading, makeWriter, signal }: ConversionOptions,
+): Promise<ConversionWarnings> {
   const writer = makeWriter();
-  const remarks: string[] = [];
+  const notes: string[] = [];
   // A parse error is saved here, because the file writer would report it as a disk error.
   let failure: unknown;
   const lines = async function* (): AsyncGenerator<string, void, void> {
     try {
-      yield* written(file, { reading, writer, remarks, signal });
+      yield* convertChunks(file, { reading, writer, notes, signal });
     } catch (error) {
       failure = error;
       throw error;
@@ -46,36 +46,36 @@ export async function convertFile(
   };
   try {
     if (output === undefined) await print(lines());
-    else await writeWholeFrom(output, lines(), OTHER_OUTPUT);
+    else await streamAtomically(output, lines(), OUTPUT_PATH_FIX);
   } catch (error) {
     throw failure ?? error;
   }
-  return { remarks, losses: writer.losses };
+  return { notes, losses: writer.losses };
 }
 
-export const OTHER_OUTPUT =
+export const OUTPUT_PATH_FIX =
   'pass a writable path with --output, in an existing directory with free space';
 
-const JOINED =
+const MERGED_LOGS_NOTE =
   'the file consists of several logs, which were merged by timestamp; --order lines keeps the line order';
-const RUNS_BACK =
+const DECREASING_TIME_NOTE =
   'timestamps decrease, but piped input is converted in line order; for concatenated logs, pass --order time';
 
-async function* written(
+async function* convertChunks(
   file: string,
-  parts: Omit<Conversion, 'makeWriter'> & {
+  options: Omit<ConversionOptions, 'makeWriter'> & {
     readonly writer: HistoryWriter;
-    readonly remarks: string[];
+    readonly notes: string[];
   },
 ): AsyncGenerator<string, void, void> {
-  const { writer, remarks, signal } = parts;
-  const { reading, order } = await settledReading(file, parts.reading, signal);
+  const { writer, notes, signal } = options;
+  const { reading, order } = await resolveStreamOptions(file, options.reading, signal);
   const isNew = reading.firstStates === undefined;
-  const read = isNew ? historyEvents(file, reading) : eventsFromBeginning(file, reading);
+  const read = isNew ? streamHistoryEvents(file, reading) : streamWithInitialStates(file, reading);
   const isOpen = order === undefined;
   const isSorted = order === 'time' || (isOpen && writer.hasTimes === false);
-  const events = isSorted ? eventsByTime(read, order) : read;
-  if (order === 'time' && reading.order === undefined) remarks.push(JOINED);
+  const events = isSorted ? sortEventsByTime(read, order) : read;
+  if (order === 'time' && reading.order === undefined) notes.push(MERGED_LOGS_NOTE);
   let count = 0;
   let lastTime = -Infinity;
   let runsBack = false;
@@ -84,7 +84,7 @@ async function* written(
     // The same signal may have closed the input pipe, in which case the history is incomplete.
     signal?.throwIfAborted();
     if (step.done === true) {
-      remarks.push(...step.value.remarks, ...(runsBack && isOpen ? [RUNS_BACK] : []));
+      notes.push(...step.value.remarks, ...(runsBack && isOpen ? [DECREASING_TIME_NOTE] : []));
       break;
     }
     if (step.value.length === 0) continue;

@@ -15,9 +15,9 @@ export function convertedNames(
   directory: string,
   format: WritableFormat,
 ): readonly string[] {
-  if (files.includes(STANDARD_INPUT)) throw nameless(directory);
+  if (files.includes(STANDARD_INPUT)) throw stdinIntoDirectoryError(directory);
   const inputs = files.map((file) => path.resolve(file));
-  const shared = sharedFolder(inputs);
+  const shared = commonAncestor(inputs);
   const names = inputs.map((input) => {
     const { dir, name } = path.parse(path.relative(shared, input).replace(/\.(?:gz|zst)$/i, ''));
     return path.join(directory, dir, `${name}.${format}`);
@@ -26,20 +26,20 @@ export function convertedNames(
   for (const [i, name] of names.entries()) {
     const file = files[i] ?? '';
     const other = readFrom.get(name);
-    if (other !== undefined) throw sameName(name, [other, file]);
-    if (inputs.includes(path.resolve(name))) throw replacesInput(name, file);
+    if (other !== undefined) throw outputCollisionError(name, [other, file]);
+    if (inputs.includes(path.resolve(name))) throw overwritesInputError(name, file);
     readFrom.set(name, file);
   }
   return names;
 }
 
-function sharedFolder(inputs: readonly string[]): string {
+function commonAncestor(inputs: readonly string[]): string {
   const [first = [], ...others] = inputs.map((input) => path.dirname(input).split(path.sep));
   const length = first.findIndex((name, i) => others.some((its) => its[i] !== name));
   return path.join(path.sep, ...(length === -1 ? first : first.slice(0, length)));
 }
 
-function nameless(directory: string): Error {
+function stdinIntoDirectoryError(directory: string): Error {
   return usageError({
     code: 'GONG-E267',
     what: `cannot convert standard input into the directory ${directory}`,
@@ -48,7 +48,7 @@ function nameless(directory: string): Error {
   });
 }
 
-function sameName(name: string, files: readonly string[]): Error {
+function outputCollisionError(name: string, files: readonly string[]): Error {
   return usageError({
     code: 'GONG-E268',
     what: `${files.join(' and ')} would both be written to ${name}`,
@@ -57,7 +57,7 @@ function sameName(name: string, files: readonly string[]): Error {
   });
 }
 
-function replacesInput(name: string, file: string): Error {
+function overwritesInputError(name: string, file: string): Error {
   return usageError({
     code: 'GONG-E269',
     what: `converting ${file} would overwrite the input file ${name}`,

@@ -2,17 +2,21 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
-import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
-import { lookAtEngine } from './containers.ts';
+import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { probeEngine } from '../../experiments/doctor/containers.ts';
 import type { DoctorJson } from './doctor.ts';
 
-const DOOR = path.join(import.meta.dirname, '../gong.mjs');
+const ENTRY_POINT = path.join(import.meta.dirname, '../gong.mjs');
 
 test('without Docker, gong doctor reports that only local runs work', () => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, 'doctor', '--json'], {
-    encoding: 'utf8',
-    env: { ...process.env, DOCKER_HOST: 'unix:///nowhere/docker.sock' },
-  });
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [ENTRY_POINT, 'doctor', '--json'],
+    {
+      encoding: 'utf8',
+      env: { ...process.env, DOCKER_HOST: 'unix:///nowhere/docker.sock' },
+    },
+  );
   expect(stderr).toBe('');
   const found: DoctorJson = JSON.parse(stdout);
   expect(found.containers).toMatchObject([{ name: 'engine', status: 'cannot' }]);
@@ -27,9 +31,9 @@ test('without Docker, gong doctor reports that only local runs work', () => {
 
 describe.runIf(hasEngine)('with Docker', () => {
   test('the capability probe runs in a container and removes it afterwards', async () => {
-    const engine = engineHere();
+    const engine = localEngine();
     await ensureImage(engine, 'tools');
-    const facts = await lookAtEngine();
+    const facts = await probeEngine();
     // The probe may time out on a busy machine.
     if (!('powers' in facts) || facts.powers === 'too slow') return;
     expect(facts).toMatchObject({ version: engine.version });

@@ -1,7 +1,7 @@
-import { diagnose, type Diagnosis } from './diagnosis.ts';
-import { lookAtEngine } from './containers.ts';
-import { lookAtEtcd, lookAtMachine } from './machine.ts';
-import { describeDiagnosis } from './text.ts';
+import { diagnose, type Diagnosis } from '../../experiments/doctor/diagnosis.ts';
+import { probeEngine } from '../../experiments/doctor/containers.ts';
+import { probeEtcd, probeMachine } from '../../experiments/doctor/machine.ts';
+import { describeDiagnosis } from '../../experiments/doctor/text.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
 export interface DoctorFlags {
@@ -15,8 +15,8 @@ export interface DoctorJson extends Diagnosis {
 
 /** `gong doctor`: checks this machine for missing tools and resources, and suggests fixes. */
 export async function doctorVerb({ resultsDir, json }: DoctorFlags): Promise<ExitCode> {
-  const [machine, engine] = await Promise.all([lookAtMachine(resultsDir), lookAtEngine()]);
-  const diagnosis = diagnose({ machine, engine, etcd: lookAtEtcd() });
+  const [machine, engine] = await Promise.all([probeMachine(resultsDir), probeEngine()]);
+  const diagnosis = diagnose({ machine, engine, etcd: probeEtcd() });
   const asJson: DoctorJson = { schema: 1, ...diagnosis };
   process.stdout.write(
     json === true ? `${JSON.stringify(asJson)}\n` : describeDiagnosis(diagnosis, process.stdout),

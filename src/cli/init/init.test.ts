@@ -9,15 +9,15 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 
-const DOOR = path.resolve(import.meta.dirname, '../gong.mjs');
+const ENTRY_POINT = path.resolve(import.meta.dirname, '../gong.mjs');
 
 /**
  * Runs `gong init` in an empty directory against a server that returns the given version document.
  */
-async function initBeside(version: object, flags: readonly string[] = []) {
-  const asked: (string | undefined)[] = [];
+async function initAgainstServer(version: object, flags: readonly string[] = []) {
+  const requests: (string | undefined)[] = [];
   const server = createServer((request, response) => {
-    asked.push(request.url);
+    requests.push(request.url);
     response.end(JSON.stringify(version));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -27,16 +27,16 @@ async function initBeside(version: object, flags: readonly string[] = []) {
     rmSync(folder, { recursive: true });
   });
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const words = [DOOR, 'init', '--address', address, '--yes', '--no-check', ...flags];
-  await promisify(execFile)(process.execPath, words, { cwd: folder });
+  const args = [ENTRY_POINT, 'init', '--address', address, '--yes', '--no-check', ...flags];
+  await promisify(execFile)(process.execPath, args, { cwd: folder });
   const config = readFileSync(path.join(folder, 'gong.config.ts'), 'utf8');
-  return { address, asked, config, files: readdirSync(folder).toSorted() };
+  return { address, asked: requests, config, files: readdirSync(folder).toSorted() };
 }
 
-const OF_ETCD = { etcdserver: '3.5.16', etcdcluster: '3.5.0' };
+const ETCD_VERSION = { etcdserver: '3.5.16', etcdcluster: '3.5.0' };
 
 test('for etcd, gong init writes a suite with the built-in target and no target file', async () => {
-  const { address, config, files } = await initBeside(OF_ETCD);
+  const { address, config, files } = await initAgainstServer(ETCD_VERSION);
   expect(files).toEqual(['gong.config.ts']);
   expect(config).toContain(
     `targets: [{ target: 'etcd', name: 'etcd', options: { endpoints: '${address}' } }]`,
@@ -44,15 +44,18 @@ test('for etcd, gong init writes a suite with the built-in target and no target 
 });
 
 test('for a store other than etcd, gong init writes a target file', async () => {
-  const { config, files } = await initBeside({ version: '1.0' });
+  const { config, files } = await initAgainstServer({ version: '1.0' });
   expect(files).toEqual(['gong-target.ts', 'gong.config.ts']);
   expect(config).toContain("target: './gong-target.ts'");
 });
 
 test('gong init does not probe for etcd when --read is given', async () => {
-  const { asked, files } = await initBeside(OF_ETCD, ['--read', 'GET /kv/{key}']);
+  const { asked: requests, files } = await initAgainstServer(ETCD_VERSION, [
+    '--read',
+    'GET /kv/{key}',
+  ]);
   expect(files).toContain('gong-target.ts');
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 const JSON_CONFIG = { suites: { nightly: { nemeses: ['kill'], simulated: false } } };

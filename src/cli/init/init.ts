@@ -5,15 +5,15 @@ import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { findConfigs } from '../../experiments/nightly/config/read.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { wordsOf } from '../../experiments/nightly/cells.ts';
-import { cannotWrite } from '../../results/write-error.ts';
+import { optionsToArgs } from '../../experiments/nightly/combinations.ts';
+import { writeError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { oneOf } from '../../experiments/run/flag-values.ts';
-import { configFile, type FirstSuite } from './config-file.ts';
-import { requestForm } from './request-form.ts';
-import { targetFile } from './target-file.ts';
-import { type CiService, WORKFLOWS } from './workflow.ts';
+import { requireOneOf } from '../../experiments/run/flag-values.ts';
+import { configFile, type InitialSuite } from '../../experiments/init/config-file.ts';
+import { parseRequestTemplate } from '../../experiments/init/request-form.ts';
+import { generateTargetFile } from '../../experiments/init/target-file.ts';
+import { type CiService, WORKFLOWS } from '../../experiments/init/workflow.ts';
 
 export interface InitFlags {
   readonly address?: string;
@@ -31,7 +31,7 @@ const PORTS = { min: 1024, max: 32_767 };
 const TARGET_FILE = 'gong-target.ts';
 const CONFIG_FILE = 'gong.config.ts';
 
-const OWN_STORE = {
+const CUSTOM_STORE = {
   target: `./${TARGET_FILE}`,
   name: 'store',
   workloads: ['rw-register'],
@@ -45,7 +45,7 @@ const ETCD = {
   hint: "Without endpoints, Gong starts its own nodes, which also support 'kill' and 'partition'.",
 } as const;
 
-const USUAL = {
+const DEFAULTS = {
   address: 'http://127.0.0.1:8080',
   read: 'GET /kv/{key}',
   write: 'PUT /kv/{key} {value}',
@@ -59,8 +59,8 @@ const QUESTIONS = {
 
 /** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
 export async function initVerb(flags: InitFlags): Promise<ExitCode> {
-  if (flags.ci !== 'none') oneOf('--ci', flags.ci, Object.keys(WORKFLOWS));
-  const answered = await answers(flags).catch((error: unknown) => {
+  if (flags.ci !== 'none') requireOneOf('--ci', flags.ci, Object.keys(WORKFLOWS));
+  const answered = await collectAnswers(flags).catch((error: unknown) => {
     // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
     throw error;
@@ -69,24 +69,24 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
     process.stderr.write('\nnothing was written\n');
     return EXIT.interrupted;
   }
-  const { address, read, write, isOfEtcd } = answered;
+  const { address, read, write, isEtcdStore } = answered;
   const options = optionsFor(address, flags.start);
-  const suite: FirstSuite = isOfEtcd ? { ...ETCD, options } : { ...OWN_STORE, options };
+  const suite: InitialSuite = isEtcdStore ? { ...ETCD, options } : { ...CUSTOM_STORE, options };
   const workflow = WORKFLOWS[flags.ci as CiService] as (typeof WORKFLOWS)[CiService] | undefined;
   const store = {
-    read: requestForm('--read', read),
-    write: requestForm('--write', write),
+    read: parseRequestTemplate('--read', read),
+    write: parseRequestTemplate('--write', write),
     start: flags.start,
   };
   // A new gong.config.ts would take precedence over a configuration in any other format.
   const [existing] = findConfigs();
   const files = [
-    ...(isOfEtcd ? [] : [{ path: TARGET_FILE, text: targetFile(store) }]),
+    ...(isEtcdStore ? [] : [{ path: TARGET_FILE, text: generateTargetFile(store) }]),
     ...(existing === undefined ? [{ path: CONFIG_FILE, text: configFile(suite) }] : []),
     ...(workflow === undefined ? [] : [workflow]),
   ];
-  if (isOfEtcd) process.stdout.write(`found etcd at ${address}\n`);
-  for (const file of files) process.stdout.write(`${writeNew(file)}\n`);
+  if (isEtcdStore) process.stdout.write(`found etcd at ${address}\n`);
+  for (const file of files) process.stdout.write(`${writeIfAbsent(file)}\n`);
   if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
@@ -94,7 +94,10 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   return firstRun(suite);
 }
 
-function formatKeptConfig(file: string, { target, name, options, workloads }: FirstSuite): string {
+function formatKeptConfig(
+  file: string,
+  { target, name, options, workloads }: InitialSuite,
+): string {
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
   return (
     `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
@@ -102,33 +105,33 @@ function formatKeptConfig(file: string, { target, name, options, workloads }: Fi
   );
 }
 
-interface Answers extends Record<keyof typeof USUAL, string> {
-  readonly isOfEtcd: boolean;
+interface Answers extends Record<keyof typeof DEFAULTS, string> {
+  readonly isEtcdStore: boolean;
 }
 
 /** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
-async function answers(flags: InitFlags): Promise<Answers> {
-  const isAsked = flags.yes !== true && process.stdin.isTTY;
-  using terminal = isAsked
+async function collectAnswers(flags: InitFlags): Promise<Answers> {
+  const isInteractive = flags.yes !== true && process.stdin.isTTY;
+  using terminal = isInteractive
     ? createInterface({ input: process.stdin, output: process.stderr })
     : undefined;
-  const ask = async (name: keyof typeof USUAL): Promise<string | undefined> => {
+  const prompt = async (name: keyof typeof DEFAULTS): Promise<string | undefined> => {
     if (flags[name] !== undefined || terminal === undefined) return flags[name];
-    const answer = await terminal.question(`${QUESTIONS[name]} [${USUAL[name]}] `);
+    const answer = await terminal.question(`${QUESTIONS[name]} [${DEFAULTS[name]}] `);
     return answer.trim() === '' ? undefined : answer.trim();
   };
-  const address = await ask('address');
+  const address = await prompt('address');
   // A user who passes these flags has a custom store, so etcd detection is skipped.
   const isKnown = [flags.start, flags.read, flags.write].some((flag) => flag !== undefined);
   // Only an address that the user gave is probed, never the default.
   if (address !== undefined && !isKnown && (await isEtcd(address))) {
-    return { ...USUAL, address, isOfEtcd: true };
+    return { ...DEFAULTS, address, isEtcdStore: true };
   }
   return {
-    address: address ?? USUAL.address,
-    read: (await ask('read')) ?? USUAL.read,
-    write: (await ask('write')) ?? USUAL.write,
-    isOfEtcd: false,
+    address: address ?? DEFAULTS.address,
+    read: (await prompt('read')) ?? DEFAULTS.read,
+    write: (await prompt('write')) ?? DEFAULTS.write,
+    isEtcdStore: false,
   };
 }
 
@@ -139,7 +142,7 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
       code: 'GONG-E387',
       what: `--address ${address} is not an HTTP URL`,
       why: 'gong init generates targets only for HTTP stores',
-      fix: `for example --address ${USUAL.address}; for other protocols see docs/guides/own-store.md`,
+      fix: `for example --address ${DEFAULTS.address}; for other protocols see docs/guides/own-store.md`,
     });
   }
   if (start === undefined) return { endpoints: address.replace(/\/+$/, '') };
@@ -157,7 +160,13 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
   return { nodes: 1, basePort: port - 1 };
 }
 
-function writeNew({ path: file, text }: { readonly path: string; readonly text: string }): string {
+function writeIfAbsent({
+  path: file,
+  text,
+}: {
+  readonly path: string;
+  readonly text: string;
+}): string {
   try {
     mkdirSync(path.dirname(file), { recursive: true });
     writeFileSync(file, text, { flag: 'wx' });
@@ -165,18 +174,22 @@ function writeNew({ path: file, text }: { readonly path: string; readonly text: 
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
     if (isThere) return `kept ${file} (already exists)`;
-    throw cause instanceof UserError ? cause : cannotWrite(file, cause);
+    throw cause instanceof UserError ? cause : writeError(file, cause);
   }
 }
 
-async function firstRun({ target, workloads, options }: FirstSuite): Promise<ExitCode> {
+async function firstRun({ target, workloads, options }: InitialSuite): Promise<ExitCode> {
   const texts = Object.entries(options).map(([name, value]) => [name, String(value)] as const);
-  const words = wordsOf(Object.fromEntries(texts));
-  const [, door = ''] = process.argv;
+  const args = optionsToArgs(Object.fromEntries(texts));
+  const [, entryPoint = ''] = process.argv;
   const what = ['--target', target, '--workload', workloads[0]];
-  const child = spawn(process.execPath, [door, 'run', ...what, ...words, '--duration', '10s'], {
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-  });
+  const child = spawn(
+    process.execPath,
+    [entryPoint, 'run', ...what, ...args, '--duration', '10s'],
+    {
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    },
+  );
   // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.
   const wait = (): void => {};
   process.on('SIGINT', wait);

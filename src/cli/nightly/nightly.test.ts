@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ofShard } from '../../experiments/nightly/cells.ts';
+import { selectShard } from '../../experiments/nightly/combinations.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { findNight } from '../../experiments/nightly/merge-nights.ts';
-import type { NightResult } from '../../experiments/nightly/result.ts';
+import { findFirstNightlyRun } from '../../experiments/nightly/merge-shards.ts';
+import type { NightlyResult } from '../../experiments/nightly/result.ts';
 import { nightlyVerb } from './nightly.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
 
@@ -18,16 +18,19 @@ test('a shard without combinations passes, because other shards run them all', a
   writeFileSync(config, JSON.stringify({ suites: { nightly } }));
   const flags = { config, shard: '2/2', resultsDir: path.join(folder, 'results') };
   expect(await nightlyVerb(undefined, flags)).toBe(EXIT.pass);
-  expect(findNight(flags.resultsDir), 'gong merge requires every shard').toBeDefined();
+  expect(findFirstNightlyRun(flags.resultsDir), 'gong merge requires every shard').toBeDefined();
 });
 
 test("each of the four shards of this repository's nightly suite covers every fault", async () => {
   const config = path.resolve(import.meta.dirname, '../../../.github/nights.json');
-  const { cells, leftOut } = await readSuite(undefined, { config });
-  expect(leftOut).toEqual([]);
-  const faultsOf = (some: typeof cells) => new Set(some.map(({ options }) => options['nemesis']));
+  const { combinations, skipped } = await readSuite(undefined, { config });
+  expect(skipped).toEqual([]);
+  const faultsOf = (some: typeof combinations) =>
+    new Set(some.map(({ options }) => options['nemesis']));
   for (const index of [1, 2, 3, 4]) {
-    expect(faultsOf(ofShard(cells, { index, count: 4 }))).toEqual(faultsOf(cells));
+    expect(faultsOf(selectShard(combinations, { index, count: 4 }))).toEqual(
+      faultsOf(combinations),
+    );
   }
 });
 
@@ -35,7 +38,7 @@ test("each of the four shards of this repository's nightly suite covers every fa
  * Returns the problems of a nightly run whose only target cannot start and prints a Gong error
  * code.
  */
-function problemsOfNight(prepare: (folder: string) => void = () => {}): readonly string[] {
+function runBrokenTarget(prepare: (folder: string) => void = () => {}): readonly string[] {
   const cwd = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const target = `
@@ -54,15 +57,15 @@ function problemsOfNight(prepare: (folder: string) => void = () => {}): readonly
   const args = [path.join(import.meta.dirname, '../gong.mjs'), 'nightly', '--json'];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
   expect(status, stderr).toBe(EXIT.infrastructure);
-  return (JSON.parse(stdout) as NightResult).problems;
+  return (JSON.parse(stdout) as NightlyResult).problems;
 }
 
 test("an abandoned target is reported with the error of its run, not with the target's own output", () => {
-  expect(problemsOfNight()).toEqual([expect.stringMatching(/abandoned: GONG-E03\d {2}\S/)]);
+  expect(runBrokenTarget()).toEqual([expect.stringMatching(/abandoned: GONG-E03\d {2}\S/)]);
 });
 
 test('a nightly run stops when a run cannot create its directory', () => {
-  const problems = problemsOfNight((folder) => {
+  const problems = runBrokenTarget((folder) => {
     mkdirSync(path.join(folder, 'results'));
     writeFileSync(path.join(folder, 'results/nightly'), 'a file in place of the directory');
   });

@@ -1,10 +1,10 @@
-import { ofShard } from '../../experiments/nightly/cells.ts';
+import { selectShard } from '../../experiments/nightly/combinations.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { keepFlag } from '../../experiments/nightly/remove-old.ts';
-import { tellNight } from '../../experiments/nightly/save.ts';
+import { parseRetention } from '../../experiments/nightly/remove-old.ts';
+import { printNightlyResult } from '../../experiments/nightly/save.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
-import { runNightlySuite } from '../../experiments/nightly/conduct-night.ts';
+import { runNightlySuite } from '../../experiments/nightly/run-nightly.ts';
 
 export interface NightlyFlags {
   readonly config?: string;
@@ -30,17 +30,17 @@ export async function nightlyVerb(
   flags: NightlyFlags,
 ): Promise<ExitCode> {
   const shard = shardFlag(flags.shard);
-  const keptMs = flags.keep === undefined ? Infinity : keepFlag(flags.keep);
+  const retentionMs = flags.keep === undefined ? Infinity : parseRetention(flags.keep);
   const suite = await readSuite(named, flags);
-  const cells = ofShard(suite.cells, shard);
+  const cells = selectShard(suite.combinations, shard);
   if (flags.dryRun === true) {
     process.stdout.write(cells.map(({ id }) => `${id}\n`).join(''));
-    for (const problem of suite.leftOut) process.stderr.write(`skipped: ${problem}\n`);
+    for (const problem of suite.skipped) process.stderr.write(`skipped: ${problem}\n`);
     return EXIT.pass;
   }
   const { resultsDir, seed } = flags;
-  const { folder, result } = await runNightlySuite({ suite, shard, resultsDir, seed, keptMs });
-  return tellNight(folder, result, flags.json === true);
+  const { folder, result } = await runNightlySuite({ suite, shard, resultsDir, seed, retentionMs });
+  return printNightlyResult(folder, result, flags.json === true);
 }
 
 /** @throws UserError (`usage`, GONG-E062) */

@@ -1,12 +1,16 @@
 import { availableParallelism } from 'node:os';
-import { simulated, soughtWith } from '../../sim/search/index.ts';
+import { SIMULATED_WORKLOADS, constrainForDefect } from '../../sim/search/index.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
 import type { SeedRange, SimPlan, SimTask } from '../../experiments/sim/plan.ts';
 import { readSimSchedule } from '../../experiments/sim/schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, integerFlag, oneOf } from '../../experiments/run/flag-values.ts';
+import {
+  parseDurationFlag,
+  parseIntegerFlag,
+  requireOneOf,
+} from '../../experiments/run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 
 /** The parsed command-line flags of `gong sim`. */
@@ -56,9 +60,9 @@ export function readSimFlags(flags: SimFlags): SimPlan {
       fix: `simulate --workload txn or bank, or use gong run --workload ${workload}`,
     });
   }
-  if (workload !== undefined) oneOf('--workload', workload, simulated.keys());
-  if (defect !== undefined) oneOf('--defect', defect, DEFECTS.keys());
-  oneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
+  if (workload !== undefined) requireOneOf('--workload', workload, SIMULATED_WORKLOADS.keys());
+  if (defect !== undefined) requireOneOf('--defect', defect, DEFECTS.keys());
+  requireOneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
   const task = readTask(flags);
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
@@ -70,20 +74,21 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   }
   return {
     task,
-    constraints: soughtWith(defect, {
+    constraints: constrainForDefect(defect, {
       simTimeNs:
-        flags.simTime === undefined ? undefined : durationFlag('--sim-time', flags.simTime),
-      nodes: flags.nodes === undefined ? undefined : integerFlag('--nodes', flags.nodes, NODES),
+        flags.simTime === undefined ? undefined : parseDurationFlag('--sim-time', flags.simTime),
+      nodes:
+        flags.nodes === undefined ? undefined : parseIntegerFlag('--nodes', flags.nodes, NODES),
       workload,
       driftsBeyondBound: flags.driftBeyondBound === true ? true : undefined,
     }),
     defect,
     durationNs:
-      flags.duration === undefined ? undefined : durationFlag('--duration', flags.duration),
+      flags.duration === undefined ? undefined : parseDurationFlag('--duration', flags.duration),
     threads:
       flags.threads === undefined
         ? availableParallelism()
-        : integerFlag('--threads', flags.threads, THREADS),
+        : parseIntegerFlag('--threads', flags.threads, THREADS),
     trace:
       flags.trace === undefined
         ? undefined

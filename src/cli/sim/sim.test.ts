@@ -12,14 +12,14 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { planted, runSeed } from '../../sim/search/index.ts';
+import { plantDefect, runSeed } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { writeHistory } from '../../experiments/sim/failure.ts';
 
-const DOOR = resolve(import.meta.dirname, '../gong.mjs');
+const ENTRY_POINT = resolve(import.meta.dirname, '../gong.mjs');
 
 function gong(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [ENTRY_POINT, ...args], {
     encoding: 'utf8',
   });
   return { status, stdout, stderr };
@@ -32,21 +32,21 @@ function sim(directory: string, ...args: readonly string[]) {
 /**
  * Runs `gong sim`, sends a signal once `when` returns true, and returns the output and exit status.
  */
-async function interrupted(
+async function runAndInterrupt(
   directory: string,
   args: readonly string[],
   { by, when }: { readonly by: NodeJS.Signals; readonly when: () => boolean },
 ) {
-  const words = [DOOR, 'sim', ...args, '--results-dir', directory];
-  const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'pipe'] });
-  const said = { stdout: '', stderr: '' };
-  child.stdout.on('data', (chunk) => (said.stdout += String(chunk)));
-  child.stderr.on('data', (chunk) => (said.stderr += String(chunk)));
+  const argv = [ENTRY_POINT, 'sim', ...args, '--results-dir', directory];
+  const child = spawn(process.execPath, argv, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const output = { stdout: '', stderr: '' };
+  child.stdout.on('data', (chunk) => (output.stdout += String(chunk)));
+  child.stderr.on('data', (chunk) => (output.stderr += String(chunk)));
   const ended = once(child, 'close');
   while (!when() && child.exitCode === null) await new Promise((resolve) => setTimeout(resolve, 5));
   child.kill(by);
   const [status] = await ended;
-  return { ...said, status };
+  return { ...output, status };
 }
 
 test('gong sim exits with 1 on a planted bug and writes the schedule, shrunk schedule, trace and history', () => {
@@ -114,7 +114,7 @@ test('gong check gives the same verdict as the simulator on a simulated history'
   const { history, verdict } = await runSeed(
     '183',
     { simTimeNs: 10 * SECOND },
-    { ...planted('stale-leader-read'), checksHistoryOnly: true },
+    { ...plantDefect('stale-leader-read'), checksHistoryOnly: true },
   );
   const file = join(here.path, 'history.jsonl');
   await writeHistory(file, history);
@@ -133,7 +133,7 @@ test.each<[NodeJS.Signals, number]>([
     using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
     const trace = join(here.path, 'trace.txt');
     const args = ['--seed', '5', '--sim-time', '1h', '--trace', trace, '--json'];
-    const run = await interrupted(here.path, args, { by, when: () => existsSync(trace) });
+    const run = await runAndInterrupt(here.path, args, { by, when: () => existsSync(trace) });
     expect(run.status, run.stderr).toBe(code);
     expect(JSON.parse(run.stdout)).toMatchObject({ seed: '5', interrupted: true, failure: null });
     expect(run.stderr).toContain('interrupted');
@@ -144,7 +144,7 @@ test.each<[NodeJS.Signals, number]>([
 test('a signal during shrinking still reports the failure and writes its trace', async () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const sims = join(here.path, 'sim');
-  const hasBegun = (): boolean =>
+  const hasStarted = (): boolean =>
     existsSync(sims) &&
     readdirSync(sims).some((name) => existsSync(join(sims, name, 'schedule.json')));
   const args = [
@@ -156,7 +156,7 @@ test('a signal during shrinking still reports the failure and writes its trace',
     'truncate-on-old-append',
     '--json',
   ];
-  const run = await interrupted(here.path, args, { by: 'SIGINT', when: hasBegun });
+  const run = await runAndInterrupt(here.path, args, { by: 'SIGINT', when: hasStarted });
   expect(run.status, run.stderr).toBe(1);
   const { failure } = JSON.parse(run.stdout);
   expect(readFileSync(failure.trace, 'utf8')).toContain(

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { bar } from '../../report/text/live-block.ts';
+import { progressBar } from '../../report/text/live-block.ts';
 import { makeSimView } from './view.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
-const HUNT = { done: 25, simulatedNs: 1500 * SECOND, wallNs: 10 * SECOND };
+const PROGRESS = { done: 25, simulatedNs: 1500 * SECOND, wallNs: 10 * SECOND };
 
 test('a search shows a progress bar on a terminal, with or without a known seed count', () => {
   for (const [seeds, text] of [
@@ -13,27 +13,27 @@ test('a search shows a progress bar on a terminal, with or without a known seed 
   ] as const) {
     const terminal = new FakeTerminal(80);
     const view = makeSimView(terminal);
-    view.showProgress(HUNT, { share: 0.25, seeds });
-    expect(terminal.shown).toBe(`  ${bar(0.25, 24)}  ${text} in 10.0 s, 1500 s simulated`);
+    view.showProgress(PROGRESS, { share: 0.25, seeds });
+    expect(terminal.screen).toBe(`  ${progressBar(0.25, 24)}  ${text} in 10.0 s, 1500 s simulated`);
     view.close();
-    expect(terminal.shown).toBe('');
+    expect(terminal.screen).toBe('');
   }
 });
 
 test('a status line has a progress bar only if its completed fraction is known', () => {
   const terminal = new FakeTerminal(80);
   makeSimView(terminal).showStatus('30 s simulated', 0.5);
-  expect(terminal.shown).toBe(`  ${bar(0.5, 24)}  30 s simulated`);
+  expect(terminal.screen).toBe(`  ${progressBar(0.5, 24)}  30 s simulated`);
   const other = new FakeTerminal(80);
   makeSimView(other).showStatus('shrinking');
-  expect(other.shown).toBe('  shrinking');
+  expect(other.screen).toBe('  shrinking');
 });
 
 test('with --json the view prints no progress bar', () => {
   const terminal = new FakeTerminal(80);
   const view = makeSimView(terminal, { json: true });
   view.printNotice('note\n');
-  view.showProgress(HUNT, { share: 0.25 });
+  view.showProgress(PROGRESS, { share: 0.25 });
   view.close();
   expect(terminal.written).toBe('note\n');
 });

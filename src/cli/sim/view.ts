@@ -1,10 +1,10 @@
 import type { WriteStream } from 'node:tty';
-import type { HuntProgress } from '../../sim/search/index.ts';
+import type { SearchProgress } from '../../sim/search/index.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { SearchExtent, SimOutput } from '../../experiments/sim/plan.ts';
 import { failureMessage } from '../../lib/failure-message.ts';
 import { sendFailure } from '../../report/text/print-failure.ts';
-import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
 /** The interval between progress updates on a terminal (`DRAW_NS`) and elsewhere (`LINE_NS`). */
@@ -29,10 +29,11 @@ export function makeSimView(
   const show = (line: string, share?: number): void => {
     if (!isDue()) return;
     if (block === undefined) stream.write(`  ${line}\n`);
-    else block.draw([`  ${share === undefined ? '' : `${bar(share, BAR_COLUMNS)}  `}${line}`]);
+    else
+      block.draw([`  ${share === undefined ? '' : `${progressBar(share, BAR_COLUMNS)}  `}${line}`]);
   };
   const printNotice = (text: string): void =>
-    block === undefined ? void stream.write(text) : block.say(text);
+    block === undefined ? void stream.write(text) : block.print(text);
   return {
     printText(text) {
       block?.erase();
@@ -53,7 +54,7 @@ export function makeSimView(
 }
 
 function progressLine(
-  { done, simulatedNs, wallNs }: HuntProgress,
+  { done, simulatedNs, wallNs }: SearchProgress,
   { seeds: all, defect }: SearchExtent,
 ): string {
   const seeds = all === undefined ? `${done} seeds` : `${done} of ${all} seeds`;

@@ -1,4 +1,4 @@
-import { addReading, type HistoryNames } from '../check/commands.ts';
+import { addReadFlags, type HistoryNames } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 import {
   type CommandContext,
@@ -36,7 +36,7 @@ export function addStale(context: CommandContext, names: HistoryNames | undefine
       '--csv <path>',
       'write every stale read to this CSV file (default for a run directory: its stale.csv)',
     );
-  addReading(stale, names)
+  addReadFlags(stale, names)
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .option(
@@ -47,7 +47,7 @@ export function addStale(context: CommandContext, names: HistoryNames | undefine
     );
   inheritRunOptions(stale, run, OMITTED_RUN_OPTIONS);
   stale.action(async (file: string | undefined, flags: StaleFlags) => {
-    const { staleVerb } = await import('./stale.ts');
-    setExit(await staleVerb(file, flags, argv, perform));
+    const { runStaleCommand } = await import('./stale.ts');
+    setExit(await runStaleCommand(file, flags, argv, perform));
   });
 }

@@ -7,17 +7,17 @@ import { sampleRun } from '../../report/testing/sample-run.ts';
 import type { ReadModeResult } from '../../experiments/stale/read-modes.ts';
 import { runCaptured } from '../../dev/testing/captured.ts';
 
-const DOOR = path.join(import.meta.dirname, '../gong.mjs');
+const GONG_BIN = path.join(import.meta.dirname, '../gong.mjs');
 
 function gong(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [GONG_BIN, ...args], {
     encoding: 'utf8',
   });
   return { status, stdout, stderr };
 }
 
 /** Writes a temporary history file that is removed on disposal. */
-function savedHistory(name: string, text: string): Disposable & { readonly file: string } {
+function writeTempHistory(name: string, text: string): Disposable & { readonly file: string } {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-stale-'));
   const file = path.join(directory, name);
   writeFileSync(file, text);
@@ -53,11 +53,11 @@ test('gong stale reads EDN histories and reports never-written values as corrupt
   const operations = [
     [':write', 1, ':write', 1],
     [':read', 'nil', ':read', 7],
-  ].flatMap(([f, asked, , answered], process) => [
-    `{:process ${process}, :type :invoke, :f ${f}, :value ${asked}}`,
-    `{:process ${process}, :type :ok, :f ${f}, :value ${answered}}`,
+  ].flatMap(([f, input, , output], process) => [
+    `{:process ${process}, :type :invoke, :f ${f}, :value ${input}}`,
+    `{:process ${process}, :type :ok, :f ${f}, :value ${output}}`,
   ]);
-  using history = savedHistory('history.edn', `${operations.join('\n')}\n`);
+  using history = writeTempHistory('history.edn', `${operations.join('\n')}\n`);
   const { status, stdout } = gong('stale', history.file, '--csv', `${history.file}.csv`);
   expect(stdout).toContain('CORRUPT: 1 read');
   expect(status).toBe(0);
@@ -76,7 +76,7 @@ test('gong stale exits with 64 for a queue history and with 5 if all written val
     (at) => line('invoke', 'write', '1', at) + line('ok', 'write', '1', at + 1),
   );
   const read = line('invoke', 'read', 'null', 4) + line('ok', 'read', '1', 5);
-  using repeated = savedHistory('history.jsonl', writes.join('') + read);
+  using repeated = writeTempHistory('history.jsonl', writes.join('') + read);
   const { status, stdout } = gong('stale', repeated.file);
   expect(stdout).toContain('1 read not measured');
   expect(status).toBe(5);
@@ -102,8 +102,8 @@ test.each([
 });
 
 test('gong stale --read-modes runs each mode with the same seed and prints one JSON document', () => {
-  using place = savedHistory('empty', '');
-  const results = path.dirname(place.file);
+  using scratch = writeTempHistory('empty', '');
+  const results = path.dirname(scratch.file);
   const load = ['--nodes', '3', '--duration', '3s', '--seed', '7', '--results-dir', results];
   const modes = ['--read-modes', 'linearizable,stale'];
   const { stdout, stderr } = gong('stale', ...modes, ...load, '--json');

@@ -5,17 +5,17 @@ import { writeStaleCsv } from '../../report/stale-csv.ts';
 import { describeStaleReads } from '../../report/text/stale-reads.ts';
 import { describeThreshold } from '../../report/thresholds.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { stillPossible } from '../../analysis/staleness/promises.ts';
+import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import { type ReadFlags, readingOf } from '../check/read-flags.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { type ReadFlags, parseReadFlags } from '../check/read-flags.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
-import { measureNamed } from './measure-named.ts';
+import { measureHistoryFile } from './measure-file.ts';
 
 /** The parsed options of `gong stale`, including those inherited from `gong run`. */
 export interface StaleFlags extends ReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
@@ -34,7 +34,7 @@ const READS_MAX = 100;
  * @returns for a history: 0 even if reads were stale, 3 if a threshold failed, 5 if no read could
  *   be measured, and never 1, because only `gong check` reports violations
  */
-export async function staleVerb(
+export async function runStaleCommand(
   file: string | undefined,
   flags: StaleFlags,
   argv: readonly string[],
@@ -60,9 +60,9 @@ export async function staleVerb(
 }
 
 async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
-  const judge = thresholdsOf(flags.threshold);
-  const reading = await readingOf(flags);
-  const { staleness, manifest, directory, remarks } = await measureNamed(file, {
+  const judge = parseStalenessThresholds(flags.threshold);
+  const reading = await parseReadFlags(flags);
+  const { staleness, manifest, directory, notes } = await measureHistoryFile(file, {
     model: flags.model,
     reading,
   });
@@ -70,7 +70,7 @@ async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
   const plantedBug = manifest?.plantedBug;
   if (plantedBug !== undefined)
     process.stderr.write(`${file}: ${describePlantedBug(plantedBug)}\n`);
-  for (const remark of remarks) process.stderr.write(`${remark}\n`);
+  for (const note of notes) process.stderr.write(`${note}\n`);
   const isForeign = manifest === undefined && flags.initial === undefined;
   if (isForeign && staleness.corrupt.some(({ why }) => why === 'never-written')) {
     process.stderr.write(
@@ -79,8 +79,8 @@ async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
   }
   process.stdout.write(
     flags.json === true
-      ? `${JSON.stringify({ file, plantedBug: plantedBug ?? null, ...documentOf(staleness), thresholds })}\n`
-      : coloured(`${file}\n${textOf(staleness, thresholds)}`, process.stdout),
+      ? `${JSON.stringify({ file, plantedBug: plantedBug ?? null, ...buildStalenessJson(staleness), thresholds })}\n`
+      : formatForTerminal(`${file}\n${formatStaleness(staleness, thresholds)}`, process.stdout),
   );
   // The result is printed first, so a full disk cannot suppress it.
   const csv = flags.csv ?? (directory === undefined ? undefined : join(directory, 'stale.csv'));
@@ -89,14 +89,14 @@ async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
     process.stderr.write(`all stale reads: ${csv}\n`);
   }
   if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
-    process.stderr.write(nothingMeasured(file));
+    process.stderr.write(formatNothingMeasured(file));
     return EXIT.provedNothing;
   }
   return thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
 }
 
 /** @throws UserError (`usage`, GONG-E171) for a threshold that is not about staleness */
-function thresholdsOf(
+function parseStalenessThresholds(
   texts: readonly string[],
 ): (staleness: StalenessReport) => readonly ThresholdResult[] {
   const parsed = texts.map((text) => {
@@ -118,12 +118,12 @@ function thresholdsOf(
     parsed.map(({ threshold, metric }) => evaluateStaleness(threshold, metric, staleness));
 }
 
-function textOf(report: StalenessReport, thresholds: readonly ThresholdResult[]): string {
-  const { headline, header, rows, sentences, worst } = describeStaleReads(report);
+function formatStaleness(report: StalenessReport, thresholds: readonly ThresholdResult[]): string {
+  const { headline, header, rows, properties, worst } = describeStaleReads(report);
   const lines = [
     headline,
     ...(rows.length === 0 ? [] : formatTable([header, ...rows])).map((line) => `  ${line}`),
-    ...sentences,
+    ...properties,
     ...(worst.length === 0 ? [] : ['Stalest reads:', ...worst.map((line) => `  ${line}`)]),
     ...thresholds.map((result) => `threshold  ${describeThreshold(result)}`),
   ];
@@ -131,20 +131,20 @@ function textOf(report: StalenessReport, thresholds: readonly ThresholdResult[])
 }
 
 /** Builds the JSON output. Its size is bounded, however many reads were stale or corrupt. */
-function documentOf(report: StalenessReport) {
+function buildStalenessJson(report: StalenessReport) {
   const { stale, corrupt, ...rest } = report;
   const worst = stale.toSorted(
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
   return {
     ...rest,
-    stillPossible: stillPossible(report),
+    stillPossible: findUnrefutedConsistency(report),
     stale: { total: stale.length, worst: worst.slice(0, READS_MAX) },
     corrupt: { total: corrupt.length, first: corrupt.slice(0, READS_MAX) },
   };
 }
 
-function nothingMeasured(file: string): string {
+function formatNothingMeasured(file: string): string {
   return (
     `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` +
     'value was written more than once\n  fix   measure a history in which every write has a ' +

@@ -1,4 +1,4 @@
-import { USUAL_FLAGS } from '../../experiments/run/defaults.ts';
+import { DEFAULT_RUN_FLAGS } from '../../experiments/run/defaults.ts';
 import type { MergeFlags } from '../../experiments/sweep/merge.ts';
 import type { SweepFlags } from '../../experiments/sweep/sweep.ts';
 import {
@@ -40,8 +40,8 @@ export function addSweep(context: CommandContext): void {
     .option('--verbose', VERBOSE_HELP);
   inheritRunOptions(sweep, run);
   sweep.action(async (flags: SweepFlags) => {
-    const { sweepVerb } = await import('../../experiments/sweep/sweep.ts');
-    setExit(await sweepVerb({ flags, argv, perform, ...readRunArgs(sweep, run) }));
+    const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
+    setExit(await runSweepCommand({ flags, argv, perform, ...readRunArgs(sweep, run) }));
   });
   program
     .command('merge')
@@ -55,17 +55,18 @@ export function addSweep(context: CommandContext): void {
     .option(
       '--results-dir <dir>',
       'directory to write the merged result to',
-      USUAL_FLAGS.resultsDir,
+      DEFAULT_RUN_FLAGS.resultsDir,
     )
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (directories: readonly string[], flags: MergeFlags) => {
-      const { findNight, mergeNights } = await import('../../experiments/nightly/merge-nights.ts');
-      if (directories.some((directory) => findNight(directory) !== undefined)) {
-        setExit(await mergeNights(directories, flags));
+      const { findFirstNightlyRun, mergeNightlyRuns } =
+        await import('../../experiments/nightly/merge-shards.ts');
+      if (directories.some((directory) => findFirstNightlyRun(directory) !== undefined)) {
+        setExit(await mergeNightlyRuns(directories, flags));
         return;
       }
-      const { mergeVerb } = await import('../../experiments/sweep/merge.ts');
-      setExit(await mergeVerb(directories, flags, argv));
+      const { runMergeCommand } = await import('../../experiments/sweep/merge.ts');
+      setExit(await runMergeCommand(directories, flags, argv));
     });
 }

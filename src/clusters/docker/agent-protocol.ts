@@ -24,12 +24,12 @@ export type AgentResultOf<R extends AgentRequest> = R extends ReachRequest
 
 export type AgentResult = SupervisorResult | readonly string[];
 
-export interface ToAgent {
+export interface AgentRequestMessage {
   readonly id: number;
   readonly request: AgentRequest;
 }
 
-export type FromAgent =
+export type AgentResponseMessage =
   /** A message with id 0 announces that the agent is ready. */
   | { readonly id: number; readonly result: AgentResult }
   | { readonly id: number; readonly failure: string };

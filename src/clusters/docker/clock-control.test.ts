@@ -9,7 +9,7 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { FakeStatus } from '../local/testdata/fake-node.ts';
 import { launchDockerCluster } from './launch.ts';
-import { hasEngine } from '../../dev/testing/engine-here.ts';
+import { hasEngine } from '../../dev/testing/local-engine.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -65,7 +65,7 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([43, 48]);
     await back[Symbol.asyncDispose]();
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([48, 48]);
-    await ahead.look?.();
+    await ahead.probe?.();
     await ahead[Symbol.asyncDispose]();
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([0, 0]);
     const passedMs = (await upMs(n1)) - upBefore;

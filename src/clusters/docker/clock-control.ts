@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClockControl, Moment, SeenFault } from '../../contracts/machine.ts';
+import type { ClockControl, ObservationMoment, ObservedFault } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import { allEnded } from '../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { PodFeature } from './pod-feature.ts';
 import { CLIENT_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
-import { SeenFaults } from './seen-faults.ts';
+import { ObservedFaults } from './observed-faults.ts';
 
 /** The pod's shell writes the node's clock offset to a file here, in the form `+3600`. */
 const CLOCK_DIRECTORY = '/clock';
@@ -50,22 +50,22 @@ export const CLOCK_FEATURE: PodFeature = {
 
 class PodClocks implements ClockControl {
   readonly #pods: Pods;
-  readonly #faults: SeenFaults;
+  readonly #faults: ObservedFaults;
   readonly #jumps = new Set<{ readonly nodes: readonly NodeId[]; readonly aheadNs: number }>();
 
   constructor(pods: Pods) {
     this.#pods = pods;
-    this.#faults = new SeenFaults(pods);
+    this.#faults = new ObservedFaults(pods);
   }
 
-  jump(nodes: readonly NodeId[], aheadNs: number): Promise<SeenFault> {
+  jump(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault> {
     const jump = { nodes, aheadNs };
     const setAll = async (): Promise<void> => {
-      await allEnded(nodes.map((node) => this.#set(node)));
+      await awaitAllSettled(nodes.map((node) => this.#set(node)));
     };
-    return this.#faults.begin({
+    return this.#faults.inject({
       nodes,
-      look: async (node, moment: Moment) => {
+      probe: async (node, moment: ObservationMoment) => {
         return { type: 'clock', node, moment, aheadNs: await this.#aheadNs(node) };
       },
       act: () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { DiskFault } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
-import { KeptDisks } from './disk-control.ts';
-import type { DiskKeeper } from './disk-keeper.ts';
+import { DiskFaults } from './disk-control.ts';
+import type { DiskManager } from './disk-manager.ts';
 import { type Pod, Pods } from './pods.ts';
 
 const n1 = nodeId('n1');
@@ -15,7 +15,7 @@ function setUpDisk() {
   let pid: number | undefined = 7;
   const crash = (code: number): void => {
     pid = undefined;
-    pods.hasExited({ node: n1, code, signal: null, isExpected: false, lastLines: [] });
+    pods.handleExit({ node: n1, code, signal: null, isExpected: false, lastLines: [] });
   };
   const process = {
     get pid() {
@@ -34,7 +34,7 @@ function setUpDisk() {
     deviceNumber: () => '7:1',
     run: async (script: string) => (script.startsWith('cat ') ? `1.00 1.01 ${trouble}\n` : ''),
   };
-  const disks = new KeptDisks(manager as unknown as DiskKeeper, pods);
+  const disks = new DiskFaults(manager as unknown as DiskManager, pods);
   const heal = async (fault: DiskFault): Promise<void> => {
     trouble = '';
     await fault[Symbol.asyncDispose]();

@@ -2,20 +2,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type {
   DiskControl,
   DiskFault,
-  DiskLook,
-  DiskTrouble,
+  DiskObservation,
+  DiskFailure,
   FileControl,
   NodeFiles,
 } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import { allEnded } from '../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { DiskKeeper } from './disk-keeper.ts';
+import { DiskManager } from './disk-manager.ts';
 import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
 
-type WriteObservation = Extract<DiskLook, { type: 'write' }>;
+type WriteObservation = Extract<DiskObservation, { type: 'write' }>;
 type ExitAllowances = ReadonlyMap<NodeId, Disposable>;
 
 /** The number of synced writes in one disk probe. */
@@ -48,10 +48,10 @@ group() {
 export const DISKS_FEATURE: PodFeature = {
   capabilities: ['disks', 'damage'],
   async open(context) {
-    const manager = await DiskKeeper.open(context);
+    const manager = await DiskManager.open(context);
     return {
       controls: async (pods) => ({
-        disks: new KeptDisks(manager, pods),
+        disks: new DiskFaults(manager, pods),
         files: fileControl(manager),
       }),
       // The devices disappear with the manager's container, which is removed by its run labels.
@@ -61,18 +61,18 @@ export const DISKS_FEATURE: PodFeature = {
 };
 
 /** Injects faults into the disks that a `DiskManager` created. */
-export class KeptDisks implements DiskControl {
-  readonly #manager: DiskKeeper;
+export class DiskFaults implements DiskControl {
+  readonly #manager: DiskManager;
   readonly #pods: Pods;
   readonly #activeFaults = new Set<AsyncDisposable>();
 
-  constructor(manager: DiskKeeper, pods: Pods) {
+  constructor(manager: DiskManager, pods: Pods) {
     this.#manager = manager;
     this.#pods = pods;
   }
 
-  async trouble(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<DiskFault> {
-    const observations: DiskLook[] = [];
+  async trouble(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault> {
+    const observations: DiskObservation[] = [];
     await using healing = new AsyncDisposableStack();
     // A node may exit when it cannot write, but not when its disk is only slow.
     const allowances: ExitAllowances =
@@ -102,7 +102,7 @@ export class KeptDisks implements DiskControl {
     const { processes } = this.#pods;
     await using healing = new AsyncDisposableStack();
     const allowances = this.#allowExits(nodes, healing);
-    const observations: DiskLook[] = [];
+    const observations: DiskObservation[] = [];
     healing.defer(async () => {
       await this.#restart(nodes, allowances);
       for (const node of nodes) observations.push(await this.#checkMarkerFiles(node));
@@ -113,30 +113,32 @@ export class KeptDisks implements DiskControl {
     await this.#manager.run(nodes.map(synced).join('\n'));
     // Pause all nodes first, so that they lose power at the same moment.
     const running = nodes.filter((node) => processes.pid(node) !== undefined);
-    await allEnded(running.map((node) => processes.pause(node)));
+    await awaitAllSettled(running.map((node) => processes.pause(node)));
     // SAFETY: a shutdown without a journal flush drops unsynced data and blocks further writes. If
     // the node were killed first, the following unmount would flush all of its data.
     const fail = (node: NodeId): string => `/usr/sbin/xfs_io -x -c shutdown /mnt/${node}`;
     // The unsynced file must be lost: all nodes are paused, so no other fsync can flush it.
     const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${PROBE_DIR}/unsynced`;
     await this.#manager.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
-    await allEnded(nodes.map((node) => processes.kill(node)));
+    await awaitAllSettled(nodes.map((node) => processes.kill(node)));
     await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
     return this.#fault(observations, healing.move());
   }
 
   async healAll(): Promise<void> {
-    await allEnded(Array.from(this.#activeFaults, async (fault) => fault[Symbol.asyncDispose]()));
+    await awaitAllSettled(
+      Array.from(this.#activeFaults, async (fault) => fault[Symbol.asyncDispose]()),
+    );
   }
 
-  #fault(observations: readonly DiskLook[], healing: AsyncDisposableStack): DiskFault {
+  #fault(observations: readonly DiskObservation[], healing: AsyncDisposableStack): DiskFault {
     let healed: Promise<void> | undefined;
     const fault: DiskFault = {
       looks: observations,
       [Symbol.asyncDispose]: () => {
         this.#activeFaults.delete(fault);
         // A cluster that is shutting down has no disks left to heal.
-        healed ??= this.#pods.isEnding ? Promise.resolve() : healing.disposeAsync();
+        healed ??= this.#pods.isShuttingDown ? Promise.resolve() : healing.disposeAsync();
         return healed;
       },
     };
@@ -144,7 +146,7 @@ export class KeptDisks implements DiskControl {
     return fault;
   }
 
-  async #inject(node: NodeId, trouble: DiskTrouble): Promise<void> {
+  async #inject(node: NodeId, trouble: DiskFailure): Promise<void> {
     const mount = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
@@ -168,7 +170,7 @@ sync -f ${mount}`);
     }
   }
 
-  async #heal(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<void> {
+  async #heal(nodes: readonly NodeId[], trouble: DiskFailure): Promise<void> {
     switch (trouble.type) {
       case 'full':
         for (const node of nodes) {
@@ -179,7 +181,7 @@ sync -f ${mount}`);
         return;
       case 'read-only':
         // The file system becomes writable again only after a fresh mount.
-        await allEnded(nodes.map((node) => this.#pods.processes.kill(node)));
+        await awaitAllSettled(nodes.map((node) => this.#pods.processes.kill(node)));
         await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
         return;
       case 'slow':
@@ -206,14 +208,14 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
   }
 
   #allowExits(nodes: readonly NodeId[], healing: AsyncDisposableStack): ExitAllowances {
-    return new Map(nodes.map((node) => [node, healing.use(this.#pods.excuseExits(node))]));
+    return new Map(nodes.map((node) => [node, healing.use(this.#pods.allowExits(node))]));
   }
 
   /** Restarts stopped nodes. Their disks are healed, so another exit counts as a crash. */
   async #restart(nodes: readonly NodeId[], allowances: ExitAllowances): Promise<void> {
     const { processes } = this.#pods;
     const down = nodes.filter((node) => processes.pid(node) === undefined);
-    await allEnded(
+    await awaitAllSettled(
       down.map(async (node) => {
         allowances.get(node)?.[Symbol.dispose]();
         await processes.start(node);
@@ -266,7 +268,7 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
   }
 
   /** Reports which of the two marker files survived the power failure. */
-  async #checkMarkerFiles(node: NodeId): Promise<DiskLook> {
+  async #checkMarkerFiles(node: NodeId): Promise<DiskObservation> {
     const found = await this.#manager.run(`mounted ${node}
 cd /mnt/${node}/${PROBE_DIR}
 for file in synced unsynced; do [ ! -s $file ] || echo "has $file"; done
@@ -297,7 +299,7 @@ function parseErrno(text: string): string | null {
 }
 
 /** Gives access to the files of stopped nodes, on disks that a `DiskManager` created. */
-function fileControl(manager: DiskKeeper): FileControl {
+function fileControl(manager: DiskManager): FileControl {
   return {
     async open(node) {
       // The mount of a node that has just exited may still exist.
@@ -307,7 +309,7 @@ function fileControl(manager: DiskKeeper): FileControl {
   };
 }
 
-function openNodeFiles(manager: DiskKeeper, node: NodeId): NodeFiles {
+function openNodeFiles(manager: DiskManager, node: NodeId): NodeFiles {
   const mount = (path: string): string => shellQuote(`/mnt/${node}/${path}`);
   const stash = (path: string): string => shellQuote(`/away/${node}/${path.replaceAll('/', '%')}`);
   return {
@@ -327,8 +329,8 @@ function openNodeFiles(manager: DiskKeeper, node: NodeId): NodeFiles {
       const part = `conv=notrunc,fsync oflag=seek_bytes seek=${at}`;
       await manager.run(`printf '${octal}' | dd of=${mount(path)} ${part} 2>/dev/null`);
     },
-    takeAway: async (path) => void (await manager.run(`mv ${mount(path)} ${stash(path)}`)),
-    putBack: async (path) => void (await manager.run(`mv ${stash(path)} ${mount(path)}`)),
+    moveAside: async (path) => void (await manager.run(`mv ${mount(path)} ${stash(path)}`)),
+    restore: async (path) => void (await manager.run(`mv ${stash(path)} ${mount(path)}`)),
     [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
   };
 }

@@ -14,7 +14,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { launchDockerCluster } from './launch.ts';
-import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
+import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
 // The timeouts allow for a busy machine.
@@ -40,7 +40,7 @@ console.log(result, performance.now() - startedMs);
 `;
 
 async function inContainer(node: NodeId, ...command: string[]): Promise<string> {
-  const { docker } = engineHere();
+  const { docker } = localEngine();
   const container = docker.getContainer(`${clusterId}-${node}-node`);
   const call = await container.exec({ Cmd: command, AttachStdout: true, AttachStderr: true });
   const stream = await call.start({});
@@ -169,7 +169,7 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
       );
       expect(Buffer.from(await stored.read("it's", 7, 100)).toString()).toBe('789\n');
       await stored.write("it's", 3, Uint8Array.of(0, 255));
-      await stored.takeAway('a/b');
+      await stored.moveAside('a/b');
     }
     await processes.start(n1);
     expect(await inContainer(n1, 'ls', '/data/a')).toBe('');
@@ -177,7 +177,7 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
     await processes.kill(n1);
     {
       await using stored = await files.open(n1);
-      await stored.putBack('a/b');
+      await stored.restore('a/b');
     }
     await processes.start(n1);
     expect(await inContainer(n1, 'ls', '/data/a')).toBe('b\n');

@@ -6,16 +6,16 @@ import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { type DockerClusterOptions, launchDockerCluster } from './launch.ts';
-import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
-import { ask, optionsOfFile, status, until } from './testing/fake-cluster.ts';
+import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { requestNode, createOptionsFactory, status, until } from './testing/fake-cluster.ts';
 import { fakeContainer } from './testing/fake-container.ts';
-import { leftOf } from './testing/left-of.ts';
+import { listRunResources } from './testing/run-resources.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
-const optionsHere = optionsOfFile();
+const optionsHere = createOptionsFactory();
 
 describe.skipIf(!hasEngine)('a cluster in containers', () => {
   /** These tests share one cluster, so each must leave the nodes running. */
@@ -60,7 +60,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
   });
 
   test('client ports are published only on 127.0.0.1 and reach the node', async () => {
-    const [holder] = await engineHere().docker.listContainers({
+    const [holder] = await localEngine().docker.listContainers({
       filters: { name: [`${options.clusterId}-n1$`] },
     });
     const ports = (holder?.Ports ?? []).filter(({ PublicPort }) => PublicPort !== undefined);
@@ -77,8 +77,8 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     expect(before).toBeGreaterThan(0);
     await processes.kill(n2);
     expect(processes.pid(n2)).toBeUndefined();
-    await expect(ask(cluster, n2)).rejects.toThrow();
-    expect(await ask(cluster, n1)).toMatchObject({ node: 'n1' });
+    await expect(requestNode(cluster, n2)).rejects.toThrow();
+    expect(await requestNode(cluster, n1)).toMatchObject({ node: 'n1' });
     await processes.kill(n2);
     await expect(processes.pause(n2)).rejects.toThrow('n2 is down');
     await processes.start(n2);
@@ -93,7 +93,9 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     await processes.pause(n1);
     await processes.pause(n1);
     let hasResponded = false;
-    const response = ask(cluster, n1, { limitMs: 60_000 }).finally(() => (hasResponded = true));
+    const response = requestNode(cluster, n1, { limitMs: 60_000 }).finally(
+      () => (hasResponded = true),
+    );
     for (let i = 0; i < 20; i++) await status(cluster, n2);
     expect(hasResponded).toBe(false);
     await processes.resume(n1);
@@ -131,7 +133,9 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     await status(cluster, n2);
-    expect(await leftOf(engineHere(), options.clusterId)).toHaveLength(2 * 2 + 1 + 1 + 2);
+    expect(await listRunResources(localEngine(), options.clusterId)).toHaveLength(
+      2 * 2 + 1 + 1 + 2,
+    );
     await processes.pause(n1);
     const starting = processes
       .kill(n2)
@@ -139,7 +143,7 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
       .catch(() => {});
     await Promise.all([cluster[Symbol.asyncDispose](), cluster[Symbol.asyncDispose]()]);
     await starting;
-    expect(await leftOf(engineHere(), options.clusterId)).toEqual([]);
+    expect(await listRunResources(localEngine(), options.clusterId)).toEqual([]);
     expect(exits).toEqual([]);
     await expect(processes.start(n1)).rejects.toThrow();
     // The archive contains the node's data, such as its start counter file.
@@ -156,7 +160,7 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
       } as AbortSignal;
       const options = { ...optionsHere(), signal };
       await expect(launchDockerCluster(options)).rejects.toThrow('enough');
-      expect(await leftOf(engineHere(), options.clusterId)).toEqual([]);
+      expect(await listRunResources(localEngine(), options.clusterId)).toEqual([]);
     }
   });
 
@@ -168,6 +172,6 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
       code: 'GONG-E213',
       why: expect.stringContaining('no-such') as unknown,
     });
-    expect(await leftOf(engineHere(), options.clusterId)).toEqual([]);
+    expect(await listRunResources(localEngine(), options.clusterId)).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
-import type { SeenFault } from '../../contracts/machine.ts';
+import type { ObservedFault } from '../../contracts/machine.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { ResolvedFault } from '../../contracts/nemesis.ts';
 import { systemClock } from '../../harness/system-clock.ts';
@@ -9,17 +9,17 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { withRestarts } from '../restarts.ts';
-import { withSteering } from '../steering.ts';
+import { withAdminOperations } from '../admin-operations.ts';
 import { launchDockerCluster } from './launch.ts';
-import { hasEngine } from '../../dev/testing/engine-here.ts';
-import { optionsOfFile, until } from './testing/fake-cluster.ts';
+import { hasEngine } from '../../dev/testing/local-engine.ts';
+import { createOptionsFactory, until } from './testing/fake-cluster.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as [NodeId, NodeId, NodeId, NodeId];
 const target = makeRaftTarget();
-const optionsHere = optionsOfFile();
+const optionsHere = createOptionsFactory();
 
 describe.skipIf(!hasEngine)('the reference store in containers', () => {
   let cluster: Cluster;
@@ -34,7 +34,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
       settings: { 'raft.electionTimeout': '3000..4000ms' },
     });
     const options = { target, clock: systemClock(), signal: new AbortController().signal };
-    cluster = withRestarts(withSteering(plain, options), options);
+    cluster = withRestarts(withAdminOperations(plain, options), options);
     await leader();
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
@@ -56,7 +56,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
 
   test('a rolling restart stops each node gracefully, and each serves again as a new process', async () => {
     const pids = cluster.nodes.map((node) => cluster.processes?.pid(node));
-    const fault = (await inject('rolling', 'stop', { order: [n2, n3, n1] })) as SeenFault;
+    const fault = (await inject('rolling', 'stop', { order: [n2, n3, n1] })) as ObservedFault;
     await fault.done;
     await fault[Symbol.asyncDispose]();
     expect(fault.seen).toMatchObject(

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, test } from 'vitest';
-import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
-import { madeUpEngine } from './testing/made-up-engine.ts';
+import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
+import { startFakeEngine } from './testing/fake-engine.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-engine-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -98,7 +98,7 @@ test('a Docker engine with an outdated API version causes GONG-E270', async () =
 
 test('a missing Docker client library causes an error that explains how to install it', async () => {
   const path = `${directory}/made-up.sock`;
-  await using _engine = await madeUpEngine({ path });
+  await using _engine = await startFakeEngine({ path });
   const withoutClient = `
     import { registerHooks } from 'node:module';
     registerHooks({
@@ -120,7 +120,7 @@ test('an unsupported DOCKER_HOST is a usage error', async () => {
 
 describe.runIf(hasEngine)('with a Docker engine', () => {
   test('the engine connection reports the version, architecture and host', async () => {
-    const engine = engineHere();
+    const engine = localEngine();
     expect(engine.version).toMatch(/^\d+\.\d+/);
     expect(['amd64', 'arm64']).toContain(engine.architecture);
     expect(engine.host).not.toBe('');

@@ -2,10 +2,17 @@ import type Dockerode from 'dockerode';
 import { errorMessage } from '../../lib/text.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { isThisMachine, LOOPBACK } from './loopback.ts';
-import { isOlder, isTooOld, noAnswer, noClient, noEngine, tooOld } from './no-engine.ts';
-import { findOwnContainer, type OwnContainer } from './own-container.ts';
-import { connectionTo, ping, type Try } from './ping.ts';
-import { addressOf, type Place, placesOf } from './places.ts';
+import {
+  isOlder,
+  isTooOld,
+  noResponseError,
+  missingClientError,
+  noEngineError,
+  engineTooOldError,
+} from './engine-errors.ts';
+import { findEnclosingContainer, type EnclosingContainer } from './enclosing-container.ts';
+import { connectionOptions, ping, type PingResult } from './ping.ts';
+import { formatAddress, type EngineLocation, listEngineLocations } from './engine-locations.ts';
 
 /** A connection to a running Docker engine. */
 export interface Engine {
@@ -22,7 +29,7 @@ export interface Engine {
   /** The CPU architecture as Debian and Docker name it: `amd64` or `arm64`. */
   readonly architecture: string;
   /** The container of this engine in which Gong itself runs, if any. */
-  readonly inside?: OwnContainer | undefined;
+  readonly inside?: EnclosingContainer | undefined;
 }
 
 /** Timeout for an engine that responded to a ping. It allows for twenty processes per core. */
@@ -51,31 +58,31 @@ export async function requireEngine(): Promise<void> {
 export async function connectEngine(): Promise<Engine> {
   const found = await findEngine();
   const testcontainers = await import('testcontainers').catch((cause: NodeJS.ErrnoException) => {
-    throw cause.code === 'ERR_MODULE_NOT_FOUND' ? noClient(cause) : cause;
+    throw cause.code === 'ERR_MODULE_NOT_FOUND' ? missingClientError(cause) : cause;
   });
   try {
     return await withTimeLimit(openEngine(testcontainers, found), RESPONSE_MS_MAX, 'no response');
   } catch (cause) {
-    throw noAnswer([found], errorMessage(cause), cause);
+    throw noResponseError([found], errorMessage(cause), cause);
   }
 }
 
-type SuccessfulPing = Try & { readonly apiVersion: string };
+type SuccessfulPing = PingResult & { readonly apiVersion: string };
 
-function isSuccessfulPing(one: Try): one is SuccessfulPing {
+function isSuccessfulPing(one: PingResult): one is SuccessfulPing {
   return one.apiVersion !== undefined;
 }
 
 async function findEngine(): Promise<SuccessfulPing> {
-  const pings: Try[] = [];
+  const pings: PingResult[] = [];
   // Ping sequentially, so that no other engine is contacted once the preferred one responds.
-  for (const location of await placesOf(process.env)) {
+  for (const location of await listEngineLocations(process.env)) {
     const one = await ping(location);
     if (isSuccessfulPing(one) && !isTooOld(one.apiVersion)) return one;
     pings.push(one);
   }
   const responded = pings.filter(isSuccessfulPing);
-  throw responded.length === 0 ? noEngine(pings, process.env) : tooOld(responded);
+  throw responded.length === 0 ? noEngineError(pings, process.env) : engineTooOldError(responded);
 }
 
 async function openEngine(
@@ -88,18 +95,18 @@ async function openEngine(
     new Client({
       host: undefined,
       socketPath: undefined,
-      ...connectionTo(location),
+      ...connectionOptions(location),
       version: `v${apiVersion}`,
     });
   const about = await connect(newest).version();
   const { Version: version, ApiVersion: apiVersion, Arch: architecture } = about;
   const reached =
     process.env['TESTCONTAINERS_HOST_OVERRIDE'] ?? ('host' in location ? location.host : LOOPBACK);
-  const docker = connect(versionFor({ newest, oldest: about.MinAPIVersion }));
-  const inside = await findOwnContainer(docker);
+  const docker = connect(chooseApiVersion({ newest, oldest: about.MinAPIVersion }));
+  const inside = await findEnclosingContainer(docker);
   return {
     docker,
-    address: addressOf(location),
+    address: formatAddress(location),
     host: (await isThisMachine(reached)) ? LOOPBACK : reached,
     socketPath: resolveSocketPath(location, about, inside),
     version,
@@ -115,16 +122,16 @@ async function openEngine(
  *
  * @param oldest - the engine's minimum API version, which older engines do not report
  */
-export function versionFor({ newest, oldest }: { newest: string; oldest?: string }): string {
+export function chooseApiVersion({ newest, oldest }: { newest: string; oldest?: string }): string {
   const known = isOlder(newest, API_VERSION_MAX) ? newest : API_VERSION_MAX;
   return oldest !== undefined && isOlder(known, oldest) ? oldest : known;
 }
 
 /** Returns the socket path that containers can mount to reach the engine. */
 function resolveSocketPath(
-  location: Place,
+  location: EngineLocation,
   { Platform }: Dockerode.DockerVersion,
-  inside: OwnContainer | undefined,
+  inside: EnclosingContainer | undefined,
 ): string {
   const override = process.env['TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE'];
   if (override !== undefined) return override;
@@ -135,7 +142,9 @@ function resolveSocketPath(
     process.platform !== 'linux' ||
     platform.startsWith('Docker Desktop') ||
     /\/\.(?:colima|rd|docker\/desktop)\//.test(location.path);
-  return isInVirtualMachine ? DEFAULT_SOCKET : (inside?.sourceOf(location.path) ?? location.path);
+  return isInVirtualMachine
+    ? DEFAULT_SOCKET
+    : (inside?.mountSource(location.path) ?? location.path);
 }
 
 let client: typeof Dockerode | undefined;
@@ -146,11 +155,12 @@ let client: typeof Dockerode | undefined;
  */
 async function loadDockerode(
   { getContainerRuntimeClient }: typeof import('testcontainers'),
-  location: Place,
+  location: EngineLocation,
 ): Promise<typeof Dockerode> {
   if (client !== undefined) return client;
   const overrides: NodeJS.ProcessEnv = {
-    DOCKER_HOST: 'path' in location ? `unix://${location.path}` : `tcp://${addressOf(location)}`,
+    DOCKER_HOST:
+      'path' in location ? `unix://${location.path}` : `tcp://${formatAddress(location)}`,
     // If /.dockerenv exists, testcontainers would search for a gateway and might pull an image.
     TESTCONTAINERS_HOST_OVERRIDE: LOOPBACK,
     ...('certificates' in location

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { identify, isAlive } from '../local/proc.ts';
+import { identifyProcess, isAlive } from '../local/proc.ts';
 
 /** The labels on every Docker resource that Gong creates, so that any process can clean them up. */
 export const LABEL = {
@@ -22,14 +22,14 @@ export const LABEL = {
  * Returns a run id that is unique within an engine, even if several machines or containers share
  * the engine and use the same pid and seed.
  */
-export function runIdOf(seed: string, pid: number = process.pid): string {
+export function createRunId(seed: string, pid: number = process.pid): string {
   const slug = seed.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 32);
   return `gong-${slug}-${pid}-${pidNamespaceId().slice(0, 6)}`;
 }
 
 /** Returns the labels for all Docker resources that this process creates for a run. */
-export function labelsOf(runId: string): Record<string, string> {
-  const { pid, startTicks } = identify(process.pid);
+export function createRunLabels(runId: string): Record<string, string> {
+  const { pid, startTicks } = identifyProcess(process.pid);
   return {
     [LABEL.managed]: '1',
     [LABEL.run]: runId,

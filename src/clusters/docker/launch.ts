@@ -5,24 +5,24 @@ import { pipeline } from 'node:stream/promises';
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { ContainerLaunch, LaunchSpec } from '../../contracts/target.ts';
-import { allEnded } from '../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { firstError } from '../../lib/first-error.ts';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { CLOCK_FEATURE } from './clock-control.ts';
 import { DISKS_FEATURE } from './disk-control.ts';
 import { connectEngine, type Engine } from './engine.ts';
 import { claimHostPorts, type HostPorts } from './host-ports.ts';
 import { ensureImage, type Image } from './images/index.ts';
-import { labelsOf } from './labels.ts';
+import { createRunLabels } from './labels.ts';
 import { LINKS_FEATURE } from './links-feature.ts';
 import { LOOPBACK } from './loopback.ts';
 import { createNetwork, type PodNetwork } from './network.ts';
-import type { OpenFeature, PodFeature, PodSite } from './pod-feature.ts';
+import type { OpenFeature, PodFeature, PodContext } from './pod-feature.ts';
 import { CLIENT_PORT, createPod, DATA_DIR, PEER_PORT } from './pod.ts';
 import { Pods } from './pods.ts';
-import { urlsOf } from './reach.ts';
+import { resolveNodeUrls } from './node-urls.ts';
 import { startReaper } from './reaper/index.ts';
 import { removeRun } from './removal.ts';
 import { RESOURCE_FEATURE } from './resource-control.ts';
@@ -49,7 +49,7 @@ export interface DockerClusterOptions {
   /** Called with the images before any container is created. */
   readonly onImages?: ((images: readonly Image[]) => Promise<void>) | undefined;
   /** Called with a progress line for each image that must be built or fetched. */
-  readonly say?: ((line: string) => void) | undefined;
+  readonly reportProgress?: ((line: string) => void) | undefined;
 }
 
 /** All pod features, in the order in which they are opened. */
@@ -76,7 +76,7 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
   const engine = await connectEngine();
   requireLocalEngine(engine);
   // Prepare the images sequentially, so that shared packages are downloaded only once.
-  const { signal, say: onProgress } = options;
+  const { signal, reportProgress: onProgress } = options;
   const images: Image[] = [];
   for (const name of ['reaper', 'tools', imageName(options)]) {
     images.push(await ensureImage(engine, name, { onProgress, signal }));
@@ -94,11 +94,11 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
 }
 
 async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cluster> {
-  const { clusterId, signal, uses, archiveDir, say: onProgress } = options;
+  const { clusterId, signal, uses, archiveDir, reportProgress: onProgress } = options;
   const nodes = Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, i) =>
     nodeId(`n${i + 1}`),
   );
-  const labels = labelsOf(clusterId);
+  const labels = createRunLabels(clusterId);
   await using opening = new AsyncDisposableStack();
   const ports = opening.use(await claimHostPorts(nodes, options.basePort));
   // The reaper cleans up if this process dies, and removes leftovers of killed runs.
@@ -107,7 +107,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   opening.defer(() => removeRun(engine, clusterId));
   const network = await createNetwork(engine, { name: clusterId, labels });
   if (engine.inside !== undefined) opening.use(await network.join(engine.inside.id));
-  const context: PodSite = {
+  const context: PodContext = {
     engine,
     nodes,
     name: clusterId,
@@ -132,9 +132,9 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   const controls: Partial<Cluster>[] = [];
   for (const feature of features) controls.push(await feature.controls(pods));
   signal?.throwIfAborted();
-  await allEnded(nodes.map((node) => pods.processes.start(node)));
+  await awaitAllSettled(nodes.map((node) => pods.processes.start(node)));
   signal?.throwIfAborted();
-  const urls = await urlsOf(pods, ports, engine.inside);
+  const urls = await resolveNodeUrls(pods, ports, engine.inside);
   const owned = opening.move();
   let disposal: Promise<void> | undefined;
   const cluster: Cluster = {
@@ -150,7 +150,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
 
 interface LaunchContext {
   readonly options: DockerClusterOptions;
-  readonly context: PodSite;
+  readonly context: PodContext;
   readonly network: PodNetwork;
   readonly ports: HostPorts;
   readonly pods: Pods;
@@ -167,7 +167,7 @@ async function createPods(start: LaunchContext): Promise<void> {
     context.image(imageName(options)),
   ]);
   mkdirSync(options.logDir, { recursive: true });
-  await allEnded(
+  await awaitAllSettled(
     nodes.map(async (node, i) => {
       const pod = await createPod({
         engine,
@@ -194,7 +194,7 @@ async function createPods(start: LaunchContext): Promise<void> {
           }
           return adapted;
         },
-        onExit: (exit) => pods.hasExited(exit),
+        onExit: (exit) => pods.handleExit(exit),
       });
       pods.add(pod);
     }),
@@ -250,7 +250,7 @@ function wrapEngineError(error: unknown): unknown {
     kind: 'infrastructure',
     code: 'GONG-E213',
     what: 'the Docker engine could not start the cluster',
-    why: onOneLine(cause.message),
+    why: escapeToOneLine(cause.message),
     fix: isPortTaken(cause)
       ? 'pass another --base-port, or omit it to use free ports'
       : 'check the Docker log (journalctl -u docker) and run again',

@@ -10,10 +10,10 @@ import { errorMessage } from '../../lib/text.ts';
 import { LinkTable } from '../local/link-table.ts';
 import {
   type AgentResult,
-  type FromAgent,
+  type AgentResponseMessage,
   PROBE_PORT,
   type ReachRequest,
-  type ToAgent,
+  type AgentRequestMessage,
 } from './agent-protocol.ts';
 
 /** Timeout for one connection attempt. The kernel would retransmit only after a second. */
@@ -21,14 +21,16 @@ const ATTEMPT_MS = 250;
 
 const links = new LinkTable();
 
-function send(message: FromAgent): void {
+function send(message: AgentResponseMessage): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }
 
-async function handleRequest({ id, request }: ToAgent): Promise<void> {
+async function handleRequest({ id, request }: AgentRequestMessage): Promise<void> {
   try {
     const result: AgentResult =
-      request.type === 'reach' ? await findReachableHosts(request) : await links.answer(request);
+      request.type === 'reach'
+        ? await findReachableHosts(request)
+        : await links.handleRequest(request);
     send({ id, result });
   } catch (error) {
     send({ id, failure: errorMessage(error) });
@@ -74,7 +76,7 @@ await once(probes, 'listening');
 const input = createInterface({ input: process.stdin });
 input.on('line', (line) => {
   // The sender is the same version of Gong, so its messages need no validation.
-  void handleRequest(JSON.parse(line) as ToAgent);
+  void handleRequest(JSON.parse(line) as AgentRequestMessage);
 });
 input.on('close', () => process.exit(0));
 send({ id: 0, result: null });

@@ -1,9 +1,9 @@
 import type { NodeId } from '../../contracts/names.ts';
-import { allEnded } from '../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { agentProgram, PodAgent } from './pod-agent.ts';
-import type { PodFeature, PodSite } from './pod-feature.ts';
+import { bundleAgent, PodAgent } from './pod-agent.ts';
+import type { PodFeature, PodContext } from './pod-feature.ts';
 import { PodLinks } from './pod-links.ts';
 import type { Pods } from './pods.ts';
 
@@ -11,7 +11,7 @@ import type { Pods } from './pods.ts';
 export const LINKS_FEATURE: PodFeature = {
   capabilities: ['links', 'loss', 'bandwidth'],
   async open(context) {
-    const program = await agentProgram();
+    const program = await bundleAgent();
     return {
       async controls(pods) {
         const agents = await startAgents(context, pods, program);
@@ -25,14 +25,14 @@ export const LINKS_FEATURE: PodFeature = {
 };
 
 async function startAgents(
-  context: PodSite,
+  context: PodContext,
   pods: Pods,
   program: string,
 ): Promise<ReadonlyMap<NodeId, PodAgent>> {
   const started = pods.nodes.map(async (node): Promise<[NodeId, PodAgent]> => {
     return [node, await PodAgent.start(context, pods.pod(node), program)];
   });
-  return new Map(await allEnded(started));
+  return new Map(await awaitAllSettled(started));
 }
 
 /** Trial rules that use every iptables feature that pods need from the kernel. */

@@ -7,7 +7,7 @@ import type Dockerode from 'dockerode';
 export const LOOPBACK = '127.0.0.1';
 
 /** @param hostPort - by default, the engine chooses a free port */
-export function onLoopback(hostPort?: number): Dockerode.PortBinding[] {
+export function loopbackBinding(hostPort?: number): Dockerode.PortBinding[] {
   return [{ HostIp: LOOPBACK, HostPort: hostPort === undefined ? '' : String(hostPort) }];
 }
 

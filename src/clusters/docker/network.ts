@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Engine } from './engine.ts';
-import { addressIn, formatSubnet, freeSubnets, parseSubnet, routesOfHost } from './subnets.ts';
+import { addressIn, formatSubnet, freeSubnets, parseSubnet, readHostRoutes } from './subnets.ts';
 
 export interface PodNetwork {
   readonly name: string;
@@ -28,7 +28,7 @@ export async function createNetwork(
   { docker }: Engine,
   { name, labels }: { readonly name: string; readonly labels: Record<string, string> },
 ): Promise<PodNetwork> {
-  const taken = [...(await routesOfHost()), ...(await listDockerSubnets(docker))];
+  const taken = [...(await readHostRoutes()), ...(await listDockerSubnets(docker))];
   let lastError: unknown = new Error('all subnets of 198.18.0.0/15 are in use');
   for (const subnet of freeSubnets(taken, randomInt(2 ** 16)).slice(0, ATTEMPTS_MAX)) {
     try {

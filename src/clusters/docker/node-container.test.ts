@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { PassThrough, type Writable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
-import { NodeContainer, type NodeContainerParts, type NodeExit } from './node-container.ts';
+import { NodeContainer, type NodeContainerOptions, type NodeExit } from './node-container.ts';
 import { Pods } from './pods.ts';
 
 const n1 = nodeId('n1');
@@ -49,7 +49,7 @@ function setUpContainer() {
   const node = new NodeContainer({
     ...options,
     onExit: (exit: NodeExit) => exits.push(exit),
-  } as unknown as NodeContainerParts);
+  } as unknown as NodeContainerOptions);
   return { node, exits, writeLog: (text: string) => output.write(text), end, tell: reportExit };
 }
 
@@ -89,7 +89,7 @@ test('a crash during cluster shutdown is reported, but a removed container is no
   pods.onUnexpectedExit((exit) => reported.push(exit));
   await pods.stopAll();
   const exit = { node: n1, signal: null, isExpected: false, lastLines: [] };
-  pods.hasExited({ ...exit, code: null });
-  pods.hasExited({ ...exit, code: 3 });
+  pods.handleExit({ ...exit, code: null });
+  pods.handleExit({ ...exit, code: 3 });
   expect(reported).toEqual([{ node: n1, code: 3, signal: null, lastLines: [] }]);
 });

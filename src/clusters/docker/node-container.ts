@@ -3,10 +3,10 @@ import { finished } from 'node:stream/promises';
 import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
-import { lastLines, lengthOf } from '../../lib/log-tail.ts';
+import { lastLines, logSize } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { freeze } from './freeze.ts';
-import { ATTACH_STDIO } from './holder-shell.ts';
+import { ATTACH_STDIO } from './container-shell.ts';
 
 /** Time limit for a container to exit after SIGKILL, generous enough for a busy machine. */
 const KILL_LIMIT_MS = 60_000;
@@ -33,7 +33,7 @@ interface Incarnation {
   isPaused: boolean;
 }
 
-export interface NodeContainerParts {
+export interface NodeContainerOptions {
   readonly node: NodeId;
   readonly docker: Dockerode;
   /** A created container whose stdin closes when the first attached client disconnects. */
@@ -48,10 +48,10 @@ export interface NodeContainerParts {
  * stdin exits when the harness dies. The caller must serialize calls.
  */
 export class NodeContainer {
-  readonly #options: NodeContainerParts;
+  readonly #options: NodeContainerOptions;
   #incarnation: Incarnation | undefined;
 
-  constructor(options: NodeContainerParts) {
+  constructor(options: NodeContainerOptions) {
     this.#options = options;
   }
 
@@ -64,7 +64,7 @@ export class NodeContainer {
   async start(): Promise<void> {
     const { node, container, logFile } = this.#options;
     assert(this.#incarnation === undefined, `${node} is already running`);
-    const logOffset = lengthOf(logFile);
+    const logOffset = logSize(logFile);
     const log = await this.#openLog();
     await container.start();
     const { State } = await container.inspect();

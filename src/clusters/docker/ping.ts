@@ -2,15 +2,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import path from 'node:path';
-import type { Place } from './places.ts';
+import type { EngineLocation } from './engine-locations.ts';
 
 /** The result of pinging one possible engine location. */
-export interface Try {
-  readonly location: Place;
+export interface PingResult {
+  readonly location: EngineLocation;
   /** Undefined when an engine responded. */
   readonly error: string | undefined;
   /** True when any server accepted the connection, even if it is not Docker. */
-  readonly isTaken: boolean;
+  readonly isListening: boolean;
   /** The engine's newest API version, such as `1.41`. Undefined when no engine responded. */
   readonly apiVersion: string | undefined;
 }
@@ -22,7 +22,7 @@ export interface Try {
 const PING_MS_MAX = 10_000;
 
 /** Connection options that both `node:http` and Dockerode accept. */
-export interface Connection {
+export interface EngineConnectionOptions {
   readonly socketPath?: string;
   readonly host?: string;
   readonly port?: number;
@@ -32,7 +32,7 @@ export interface Connection {
   readonly key?: Buffer;
 }
 
-export function connectionTo(location: Place): Connection {
+export function connectionOptions(location: EngineLocation): EngineConnectionOptions {
   if ('path' in location) return { socketPath: location.path, protocol: 'http' };
   const { host, port, certificates } = location;
   if (certificates === undefined) return { host, port, protocol: 'http' };
@@ -44,20 +44,20 @@ export function connectionTo(location: Place): Connection {
 }
 
 /** Requests `/_ping`, the only Docker endpoint that needs no API version. */
-export async function ping(location: Place): Promise<Try> {
-  const { promise, resolve } = Promise.withResolvers<Try>();
-  const { protocol, ...connection } = connectionTo(location);
-  let isTaken = false;
+export async function ping(location: EngineLocation): Promise<PingResult> {
+  const { promise, resolve } = Promise.withResolvers<PingResult>();
+  const { protocol, ...connection } = connectionOptions(location);
+  let isListening = false;
   const fail = (error: string): void =>
-    resolve({ location, error, isTaken, apiVersion: undefined });
+    resolve({ location, error, isListening, apiVersion: undefined });
   const { request } = protocol === 'https' ? https : http;
   const pingRequest = request({ ...connection, path: '/_ping', agent: false }, (response) => {
     const apiVersion = response.headers['api-version'];
     if (response.statusCode !== 200 || typeof apiVersion !== 'string') {
       fail(`not a Docker engine (HTTP ${response.statusCode} in response to a ping)`);
-    } else resolve({ location, error: undefined, isTaken, apiVersion });
+    } else resolve({ location, error: undefined, isListening, apiVersion });
   });
-  pingRequest.on('socket', (socket) => socket.on('connect', () => (isTaken = true)));
+  pingRequest.on('socket', (socket) => socket.on('connect', () => (isListening = true)));
   pingRequest.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
   const timer = setTimeout(() => fail(`no response within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
   pingRequest.end();

@@ -7,12 +7,12 @@ import {
   type AgentRequest,
   type AgentResult,
   type AgentResultOf,
-  type FromAgent,
-  type ToAgent,
+  type AgentResponseMessage,
+  type AgentRequestMessage,
 } from './agent-protocol.ts';
-import { ATTACH_STDIO, OPEN_STDIN } from './holder-shell.ts';
+import { ATTACH_STDIO, OPEN_STDIN } from './container-shell.ts';
 import { bundle } from './images/bundle.ts';
-import type { PodSite } from './pod-feature.ts';
+import type { PodContext } from './pod-feature.ts';
 import type { Pod } from './pods.ts';
 
 /** The timeouts allow for a busy machine. */
@@ -39,7 +39,7 @@ export class PodAgent {
   }
 
   /** Starts the agent in the pod's network namespace and resolves when it is ready. */
-  static async start(context: PodSite, pod: Pod, program: string): Promise<PodAgent> {
+  static async start(context: PodContext, pod: Pod, program: string): Promise<PodAgent> {
     const { docker } = context.engine;
     const container = await docker.createContainer({
       name: `${context.name}-${pod.node}-links`,
@@ -50,7 +50,7 @@ export class PodAgent {
       Labels: context.labels,
       ...OPEN_STDIN,
       HostConfig: {
-        NetworkMode: `container:${pod.holderId}`,
+        NetworkMode: `container:${pod.pauseContainerId}`,
         CapDrop: ['ALL'],
         SecurityOpt: ['no-new-privileges'],
         LogConfig: { Type: 'none', Config: {} },
@@ -81,7 +81,7 @@ export class PodAgent {
     const id = this.#nextId++;
     const waiting = Promise.withResolvers<AgentResult>();
     this.#waiting.set(id, waiting);
-    const message: ToAgent = { id, request };
+    const message: AgentRequestMessage = { id, request };
     this.#stream.write(`${JSON.stringify(message)}\n`);
     try {
       const what = `a network agent did not respond to '${request.type}'`;
@@ -94,7 +94,7 @@ export class PodAgent {
 
   #receive(line: string): void {
     // The agent is the same version of Gong, so its messages need no validation.
-    const message = JSON.parse(line) as FromAgent;
+    const message = JSON.parse(line) as AgentResponseMessage;
     const waiting = this.#waiting.get(message.id);
     if ('failure' in message) waiting?.reject(new Error(message.failure));
     else waiting?.resolve(message.result);
@@ -102,6 +102,6 @@ export class PodAgent {
 }
 
 /** Bundles the agent into one script, so that its image needs only Node. */
-export function agentProgram(): Promise<string> {
+export function bundleAgent(): Promise<string> {
   return bundle(new URL('./link-agent.ts', import.meta.url));
 }

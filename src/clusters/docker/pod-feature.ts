@@ -17,11 +17,11 @@ import type { Pods } from './pods.ts';
 
 export interface PodFeature {
   readonly capabilities: readonly Capability[];
-  open(context: PodSite): Promise<OpenFeature>;
+  open(context: PodContext): Promise<OpenFeature>;
 }
 
 /** The cluster information that is available before the pods are created. */
-export interface PodSite {
+export interface PodContext {
   readonly engine: Engine;
   readonly nodes: readonly NodeId[];
   /** The name prefix for all Docker resources of this cluster. */

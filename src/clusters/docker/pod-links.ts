@@ -4,7 +4,13 @@ import { assert, defined } from '../../lib/assert.ts';
 import type { LinkFault } from '../local/protocol.ts';
 import type { AgentRequest } from './agent-protocol.ts';
 import type { PodAgent } from './pod-agent.ts';
-import { firstRules, lostPackets, type Place, proxyPort, wireRules } from './wire-rules.ts';
+import {
+  initialRules,
+  lostPackets,
+  type PodAddress,
+  proxyPort,
+  packetFilterRules,
+} from './iptables-rules.ts';
 import { PEER_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
 
@@ -21,7 +27,7 @@ type PacketFault =
 /** A fault that only the agents' proxies apply. */
 type ProxyFault = Exclude<LinkFault, { type: 'cut' }>;
 
-export interface PodLinksParts {
+export interface PodLinksOptions {
   readonly pods: Pods;
   readonly agents: ReadonlyMap<NodeId, PodAgent>;
   /** The iptables variant in the tools image that this kernel supports. */
@@ -38,15 +44,15 @@ export interface PodLinksParts {
  * connection stays disconnected for longer than the cut.
  */
 export class PodLinks {
-  readonly #options: PodLinksParts;
-  readonly #addresses: readonly Place[];
+  readonly #options: PodLinksOptions;
+  readonly #addresses: readonly PodAddress[];
   readonly #packetFaults = new Map<number, PacketFault>();
   /** Links that have ever had a packet loss fault. Lost packets are counted only for these. */
   readonly #lossy = new Set<string>();
   readonly #saving = new Map<NodeId, Promise<string>>();
   #nextFault = 1;
 
-  private constructor(options: PodLinksParts) {
+  private constructor(options: PodLinksOptions) {
     this.#options = options;
     this.#addresses = options.pods.nodes.map((node) => {
       return { node, address: options.pods.pod(node).address };
@@ -54,7 +60,7 @@ export class PodLinks {
   }
 
   /** Call this before any node starts, because existing connections would bypass the proxies. */
-  static async open(options: PodLinksParts): Promise<PodLinks> {
+  static async open(options: PodLinksOptions): Promise<PodLinks> {
     const links = new PodLinks(options);
     await links.#forEachNode(async (node) => {
       await links.#agent(node).request({
@@ -73,7 +79,7 @@ export class PodLinks {
               ],
         ),
       });
-      await links.#restore(node, firstRules(node, links.#addresses));
+      await links.#restore(node, initialRules(node, links.#addresses));
     });
     await links.#verifyOpen(links.#all());
     return links;
@@ -118,7 +124,7 @@ export class PodLinks {
   /** Makes a heal idempotent. A cluster that is shutting down has no links left to heal. */
   #heal(act: () => Promise<void>): () => Promise<void> {
     let done: Promise<void> | undefined;
-    return () => (done ??= this.#options.pods.isEnding ? Promise.resolve() : act());
+    return () => (done ??= this.#options.pods.isShuttingDown ? Promise.resolve() : act());
   }
 
   /** Updates the kernel first, so that the data which the agents release is not dropped. */
@@ -207,7 +213,9 @@ export class PodLinks {
       return { ...link, isCut: this.#isCut(link), loss: this.#lossOf(link) };
     });
     await Promise.all(
-      [...touched].map((node) => this.#restore(node, wireRules(node, this.#addresses, wires))),
+      [...touched].map((node) =>
+        this.#restore(node, packetFilterRules(node, this.#addresses, wires)),
+      ),
     );
   }
 

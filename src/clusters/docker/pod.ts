@@ -2,8 +2,8 @@ import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import type { Engine } from './engine.ts';
-import { HolderShell, OPEN_STDIN } from './holder-shell.ts';
-import { onLoopback, publishedPort } from './loopback.ts';
+import { ContainerShell, OPEN_STDIN } from './container-shell.ts';
+import { loopbackBinding, publishedPort } from './loopback.ts';
 import { NodeContainer, type NodeExit } from './node-container.ts';
 import type { Pod } from './pods.ts';
 
@@ -16,7 +16,7 @@ export const DATA_DIR = '/data';
 /** The capabilities that root needs to run a server as another user and manage it. */
 const SWITCH_USER_CAPABILITIES = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
 
-export interface PodParts {
+export interface PodOptions {
   readonly engine: Engine;
   readonly node: NodeId;
   /** The name of the pause container. The node's container is named `<name>-node`. */
@@ -41,10 +41,10 @@ export interface PodParts {
 }
 
 /** Creates both containers of a pod without starting the node. `removeRun` removes them. */
-export async function createPod(setup: PodParts): Promise<Pod> {
+export async function createPod(setup: PodOptions): Promise<Pod> {
   const { docker } = setup.engine;
   const pauseContainer = await docker.createContainer(pauseContainerOptions(setup));
-  const shell = await HolderShell.attach(docker, pauseContainer);
+  const shell = await ContainerShell.attach(docker, pauseContainer);
   await pauseContainer.start();
   if (setup.hostPort !== undefined) await publishedPort(pauseContainer, `${CLIENT_PORT}/tcp`);
   const container = await docker.createContainer(
@@ -52,10 +52,10 @@ export async function createPod(setup: PodParts): Promise<Pod> {
   );
   const { node, address, logFile, onExit } = setup;
   const process = new NodeContainer({ node, docker, container, logFile, onExit });
-  return { node, address, holderId: pauseContainer.id, shell, container, process };
+  return { node, address, pauseContainerId: pauseContainer.id, shell, container, process };
 }
 
-function pauseContainerOptions(setup: PodParts): Dockerode.ContainerCreateOptions {
+function pauseContainerOptions(setup: PodOptions): Dockerode.ContainerCreateOptions {
   const port = `${CLIENT_PORT}/tcp`;
   return {
     name: setup.name,
@@ -69,7 +69,7 @@ function pauseContainerOptions(setup: PodParts): Dockerode.ContainerCreateOption
     HostConfig: {
       NetworkMode: setup.network,
       Mounts: sharedMounts(setup),
-      PortBindings: setup.hostPort === undefined ? {} : { [port]: onLoopback(setup.hostPort) },
+      PortBindings: setup.hostPort === undefined ? {} : { [port]: loopbackBinding(setup.hostPort) },
       CapDrop: ['ALL'],
       // These apply only to the pod's network namespace. iptables-legacy needs a raw socket.
       CapAdd: ['NET_ADMIN', 'NET_RAW'],
@@ -81,7 +81,10 @@ function pauseContainerOptions(setup: PodParts): Dockerode.ContainerCreateOption
   };
 }
 
-function nodeOptions(setup: PodParts, pauseContainerId: string): Dockerode.ContainerCreateOptions {
+function nodeOptions(
+  setup: PodOptions,
+  pauseContainerId: string,
+): Dockerode.ContainerCreateOptions {
   const { command, args, env } = setup.spec;
   return {
     name: `${setup.name}-node`,
@@ -103,13 +106,13 @@ function nodeOptions(setup: PodParts, pauseContainerId: string): Dockerode.Conta
   };
 }
 
-function sharedMounts(setup: PodParts): Dockerode.MountSettings[] {
+function sharedMounts(setup: PodOptions): Dockerode.MountSettings[] {
   return setup.shared.map((directory) =>
     volumeMount(setup, `${setup.name}${directory.replaceAll('/', '-')}`, directory),
   );
 }
 
-function volumeMount({ labels }: PodParts, volume: string, at: string): Dockerode.MountSettings {
+function volumeMount({ labels }: PodOptions, volume: string, at: string): Dockerode.MountSettings {
   return {
     Type: 'volume',
     Source: volume,

@@ -5,7 +5,7 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { ExitReporter } from '../exit-reporter.ts';
 import { SerialQueue } from '../serial-queue.ts';
-import type { HolderShell } from './holder-shell.ts';
+import type { ContainerShell } from './container-shell.ts';
 import type { NodeContainer, NodeExit } from './node-container.ts';
 
 /** A node's container, plus a pause container that owns the network namespace across restarts. */
@@ -14,9 +14,9 @@ export interface Pod {
   /** The pod's IP address in the cluster network. */
   readonly address: string;
   /** Other containers join the pod's network with the mode `container:<id>`. */
-  readonly holderId: string;
+  readonly pauseContainerId: string;
   /** Runs scripts in the pod's network namespace, with NET_ADMIN and the programs of the tools image. */
-  readonly shell: HolderShell;
+  readonly shell: ContainerShell;
   /** The node's container, for `update`, `exec` and `inspect`. Only `Pods` starts and stops it. */
   readonly container: Dockerode.Container;
   readonly process: NodeContainer;
@@ -49,7 +49,7 @@ export class Pods {
   }
 
   /** True once the cluster's disposal has started. */
-  get isEnding(): boolean {
+  get isShuttingDown(): boolean {
     return this.#isShuttingDown;
   }
 
@@ -72,7 +72,7 @@ export class Pods {
    *
    * @param isCausedByFault - returns whether the fault caused an exit; by default, always true
    */
-  excuseExits(node: NodeId, isCausedByFault: (exit: NodeExit) => boolean = () => true): Disposable {
+  allowExits(node: NodeId, isCausedByFault: (exit: NodeExit) => boolean = () => true): Disposable {
     const isAllowed = (exit: NodeExit): boolean => exit.node === node && isCausedByFault(exit);
     this.#exitAllowances.add(isAllowed);
     return { [Symbol.dispose]: () => void this.#exitAllowances.delete(isAllowed) };
@@ -83,7 +83,7 @@ export class Pods {
   }
 
   /** Containers call this for every exit. */
-  hasExited(ended: NodeExit): void {
+  handleExit(ended: NodeExit): void {
     const { node, code, signal, lastLines } = ended;
     // During shutdown, a container may be removed before its exit status is seen.
     const isRemoved = this.#isShuttingDown && code === null && signal === null;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { allEnded } from '../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
@@ -47,7 +47,7 @@ async function removeEach<T>(
   all: readonly T[] | null,
   remove: (one: T) => Promise<unknown>,
 ): Promise<Error | undefined> {
-  const errors = await allEnded(
+  const errors = await awaitAllSettled(
     (all ?? []).map(async (one) => {
       try {
         await remove(one);

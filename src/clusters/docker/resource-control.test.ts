@@ -3,12 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Cluster, ProcessControl, UnexpectedExit } from '../../contracts/cluster.ts';
-import type { Moment, ResourceControl, SeenFault, ShortageLook } from '../../contracts/machine.ts';
+import type {
+  ObservationMoment,
+  ResourceControl,
+  ObservedFault,
+  ResourceObservation,
+} from '../../contracts/machine.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import type { FakeStatus } from '../local/testdata/fake-node.ts';
 import { launchDockerCluster } from './launch.ts';
-import { hasEngine } from '../../dev/testing/engine-here.ts';
+import { hasEngine } from '../../dev/testing/local-engine.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -47,8 +52,12 @@ describe.skipIf(!hasEngine)('resource limits in containers', () => {
     return (await response.json()) as FakeStatus;
   }
 
-  function lastObservation(fault: SeenFault, moment: Moment, node: NodeId = n1): ShortageLook {
-    const observation = fault.seen.findLast((one): one is ShortageLook => {
+  function lastObservation(
+    fault: ObservedFault,
+    moment: ObservationMoment,
+    node: NodeId = n1,
+  ): ResourceObservation {
+    const observation = fault.seen.findLast((one): one is ResourceObservation => {
       return one.type === 'shortage' && one.node === node && one.moment === moment;
     });
     return defined(observation, `the node was probed at moment ${moment}`);
@@ -60,7 +69,7 @@ describe.skipIf(!hasEngine)('resource limits in containers', () => {
     await requestNode('/work?ms=100');
     // 100 ms of CPU time at 5 % takes 2 s on any machine; assert half of that.
     expect(performance.now() - startedMs).toBeGreaterThan(1_000);
-    await fault.look?.();
+    await fault.probe?.();
     await fault[Symbol.asyncDispose]();
     const throttledNs = lastObservation(fault, 'in-force').throttledNs;
     expect(throttledNs).toBeGreaterThan(lastObservation(fault, 'before').throttledNs + 500_000_000);
@@ -79,12 +88,12 @@ describe.skipIf(!hasEngine)('resource limits in containers', () => {
       memoryLeftBytes: null,
       isKilled: false,
     });
-    await fault.look?.();
+    await fault.probe?.();
     // More may be left, because the kernel cannot reclaim everything and the node frees memory.
     expect(lastObservation(fault, 'in-force').memoryLeftBytes).toBeLessThan(16 * MIB);
     await expect(requestNode(`/grow?bytes=${64 * MIB}`)).rejects.toThrow();
     await vi.waitFor(() => expect(processes.pid(n1)).toBeUndefined(), 30_000);
-    await fault.look?.();
+    await fault.probe?.();
     expect(lastObservation(fault, 'in-force').isKilled).toBe(true);
     await fault[Symbol.asyncDispose]();
     expect(processes.pid(n1)).not.toBe(pid);

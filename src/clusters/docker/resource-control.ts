@@ -1,10 +1,15 @@
 import type Dockerode from 'dockerode';
-import type { Moment, ResourceControl, SeenFault, ShortageLook } from '../../contracts/machine.ts';
+import type {
+  ObservationMoment,
+  ResourceControl,
+  ObservedFault,
+  ResourceObservation,
+} from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import { allEnded } from '../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
-import { SeenFaults } from './seen-faults.ts';
+import { ObservedFaults } from './observed-faults.ts';
 
 const CPU_PERIOD_US = 100_000;
 /** The smallest memory limit that Docker accepts. */
@@ -37,24 +42,24 @@ interface Limits {
 class PodResources implements ResourceControl {
   readonly #pods: Pods;
   readonly #memoryTotalBytes: number;
-  readonly #faults: SeenFaults;
+  readonly #faults: ObservedFaults;
   /** The per-node limits of each active fault. */
   readonly #limits = new Set<Map<NodeId, Limits>>();
 
   constructor(pods: Pods, memoryTotalBytes: number) {
     this.#pods = pods;
     this.#memoryTotalBytes = memoryTotalBytes;
-    this.#faults = new SeenFaults(pods);
+    this.#faults = new ObservedFaults(pods);
   }
 
-  limitCpu(nodes: readonly NodeId[], cores: number): Promise<SeenFault> {
+  limitCpu(nodes: readonly NodeId[], cores: number): Promise<ObservedFault> {
     const limits = new Map(nodes.map((node) => [node, { cores }]));
     const setAll = async (): Promise<void> => {
-      await allEnded(nodes.map((node) => this.#setCpu(node)));
+      await awaitAllSettled(nodes.map((node) => this.#setCpu(node)));
     };
-    return this.#faults.begin({
+    return this.#faults.inject({
       nodes,
-      look: (node, moment) => this.#probe(node, moment, false),
+      probe: (node, moment) => this.#probe(node, moment, false),
       act: () => {
         this.#limits.add(limits);
         return setAll();
@@ -66,13 +71,13 @@ class PodResources implements ResourceControl {
     });
   }
 
-  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<SeenFault> {
+  limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ObservedFault> {
     const limits = new Map<NodeId, Limits>();
     const killed = new Set<NodeId>();
     const allowances = new DisposableStack();
-    return this.#faults.begin({
+    return this.#faults.inject({
       nodes,
-      look: async (node, moment) => {
+      probe: async (node, moment) => {
         if (moment === 'in-force') await this.#tighten(node, spareBytes, limits);
         return this.#probe(node, moment, killed.has(node));
       },
@@ -83,14 +88,14 @@ class PodResources implements ResourceControl {
             if (signal === 'SIGKILL') killed.add(node);
             return signal === 'SIGKILL';
           };
-          allowances.use(this.#pods.excuseExits(node, isCausedByFault));
+          allowances.use(this.#pods.allowExits(node, isCausedByFault));
         }
         this.#limits.add(limits);
-        await allEnded(nodes.map((node) => this.#constrain(node, spareBytes, limits)));
+        await awaitAllSettled(nodes.map((node) => this.#constrain(node, spareBytes, limits)));
       },
       heal: async () => {
         this.#limits.delete(limits);
-        await allEnded(
+        await awaitAllSettled(
           nodes.map(async (node) => {
             await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
             await this.#restartIfKilled(node, killed);
@@ -155,7 +160,11 @@ class PodResources implements ResourceControl {
     await processes.start(node);
   }
 
-  async #probe(node: NodeId, moment: Moment, isKilled: boolean): Promise<ShortageLook> {
+  async #probe(
+    node: NodeId,
+    moment: ObservationMoment,
+    isKilled: boolean,
+  ): Promise<ResourceObservation> {
     const { throttledNs, leftBytes } = await this.#usage(node);
     return { type: 'shortage', node, moment, throttledNs, memoryLeftBytes: leftBytes, isKilled };
   }

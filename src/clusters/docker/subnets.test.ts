@@ -4,7 +4,7 @@ import {
   addressIn,
   formatSubnet,
   freeSubnets,
-  overlap,
+  subnetsOverlap,
   parseRoutes,
   parseSubnet,
 } from './subnets.ts';
@@ -22,16 +22,16 @@ test('IPv4 subnets are parsed and formatted, and invalid ones are rejected', () 
 });
 
 test('two subnets overlap when one contains the other', () => {
-  expect(overlap(subnet('10.0.0.0/8'), subnet('10.4.5.0/24'))).toBe(true);
-  expect(overlap(subnet('10.4.5.0/24'), subnet('10.0.0.0/8'))).toBe(true);
-  expect(overlap(subnet('10.4.5.0/24'), subnet('10.4.6.0/24'))).toBe(false);
+  expect(subnetsOverlap(subnet('10.0.0.0/8'), subnet('10.4.5.0/24'))).toBe(true);
+  expect(subnetsOverlap(subnet('10.4.5.0/24'), subnet('10.0.0.0/8'))).toBe(true);
+  expect(subnetsOverlap(subnet('10.4.5.0/24'), subnet('10.4.6.0/24'))).toBe(false);
 });
 
 test('freeSubnets never returns a subnet that is in use, for any start offset', () => {
   const taken = [subnet('198.18.0.0/16'), subnet('198.19.7.128/25'), subnet('10.0.0.0/8')];
   const free = freeSubnets(taken, 1_000_003);
   expect(free).toHaveLength(255);
-  expect(free.some((one) => taken.some((other) => overlap(one, other)))).toBe(false);
+  expect(free.some((one) => taken.some((other) => subnetsOverlap(one, other)))).toBe(false);
   expect(free.map(formatSubnet)).toContain('198.19.6.0/24');
   expect(formatSubnet(defined(freeSubnets([], 7)[0], 'all subnets are free'))).toBe(
     '198.18.7.0/24',

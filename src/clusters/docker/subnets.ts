@@ -36,7 +36,7 @@ export function addressIn({ first }: Subnet, index: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
 }
 
-export function overlap(one: Subnet, other: Subnet): boolean {
+export function subnetsOverlap(one: Subnet, other: Subnet): boolean {
   const prefix = Math.min(one.prefix, other.prefix);
   return networkAddress(one.first, prefix) === networkAddress(other.first, prefix);
 }
@@ -49,11 +49,11 @@ export function freeSubnets(taken: readonly Subnet[], start: number): readonly S
   return Array.from({ length: SUBNET_COUNT }, (_, i) => ({
     first: TEST_RANGE.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - PREFIX),
     prefix: PREFIX,
-  })).filter((subnet) => !taken.some((other) => overlap(subnet, other)));
+  })).filter((subnet) => !taken.some((other) => subnetsOverlap(subnet, other)));
 }
 
 /** Returns the subnets of this machine's interfaces and routes, without the default route. */
-export async function routesOfHost(): Promise<readonly Subnet[]> {
+export async function readHostRoutes(): Promise<readonly Subnet[]> {
   const interfaces = Object.values(networkInterfaces())
     .flat()
     .flatMap((one) => [parseSubnet(one?.cidr ?? '')]);

@@ -1,9 +1,9 @@
-import type { ScriptEnd } from './script-call.ts';
+import type { ScriptResult } from './script-call.ts';
 
 /** IPC messages between Gong and the watchdog for fault scripts. */
 
 /** Passed as JSON on the command line, so that the watchdog can heal without any message. */
-export interface GuardianParts {
+export interface WatchdogOptions {
   /** The absolute paths of the scripts whose `heal` is called if Gong dies. */
   readonly scripts: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -11,7 +11,7 @@ export interface GuardianParts {
   readonly logFile: string;
 }
 
-export type ToGuardian =
+export type WatchdogRequest =
   | {
       readonly type: 'call';
       readonly id: number;
@@ -24,8 +24,8 @@ export type ToGuardian =
   /** All faults are healed. The watchdog kills the scripts' background processes and exits. */
   | { readonly type: 'release' };
 
-export type FromGuardian =
+export type WatchdogResponse =
   | { readonly type: 'ready' }
   /** Sent before the script starts, so that Gong can kill it if the watchdog dies. */
   | { readonly type: 'called'; readonly id: number; readonly pid: number }
-  | { readonly type: 'ended'; readonly id: number; readonly end: ScriptEnd };
+  | { readonly type: 'ended'; readonly id: number; readonly end: ScriptResult };

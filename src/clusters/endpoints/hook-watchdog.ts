@@ -3,18 +3,18 @@
  * running script, calls `heal` on every script and exits, so that no fault stays on the cluster.
  */
 import { assertNever } from '../../lib/assert.ts';
-import type { FromGuardian, GuardianParts, ToGuardian } from './hook-protocol.ts';
+import type { WatchdogResponse, WatchdogOptions, WatchdogRequest } from './hook-protocol.ts';
 import { callScript, isGroupAlive, killGroup, type ScriptCall } from './script-call.ts';
 
 // The parent is the same version of Gong, so its input needs no validation.
-const options = JSON.parse(process.argv[2] ?? '') as GuardianParts;
+const options = JSON.parse(process.argv[2] ?? '') as WatchdogOptions;
 let current: ScriptCall | undefined;
 let isEnding = false;
 /** Process groups in which scripts left background processes. They are killed at exit. */
 const backgroundGroups = new Set<number>();
 
 /** Resolves once the message is in the IPC channel. Never resolves if Gong has exited. */
-function send(message: FromGuardian): Promise<void> {
+function send(message: WatchdogResponse): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   if (process.connected) {
     process.send?.(message, undefined, undefined, (error) => {
@@ -24,7 +24,7 @@ function send(message: FromGuardian): Promise<void> {
   return promise;
 }
 
-async function call(message: Extract<ToGuardian, { type: 'call' }>): Promise<void> {
+async function call(message: Extract<WatchdogRequest, { type: 'call' }>): Promise<void> {
   const { id, script, args, env } = message;
   const { limitMs, logFile } = options;
   const running = callScript({
@@ -85,7 +85,7 @@ process.on('uncaughtException', (error) => {
   void heal();
 });
 process.on('message', (received) => {
-  const message = received as ToGuardian;
+  const message = received as WatchdogRequest;
   switch (message.type) {
     case 'call':
       if (!isEnding) void call(message);

@@ -83,7 +83,7 @@ test('a fault script is called with start and a seed, then with heal, and its ou
   await hooks[Symbol.asyncDispose]();
   expect(fixture.calls(), 'exactly one final heal').toEqual(['start 4711', 'heal', 'heal']);
   expect(fixture.read('hooks.log')).toMatch(/cut\.sh start 4711: exit 0\nn1,n2 .*\ntrouble\n/);
-  await waitForExit(defined(hooks.guardianPid, 'the watchdog was started'));
+  await waitForExit(defined(hooks.watchdogPid, 'the watchdog was started'));
 });
 
 test('a final heal runs before the cluster stops, even if no fault was started', async () => {
@@ -246,7 +246,7 @@ test('if the watchdog is killed, its script is killed and Gong runs the heal its
   const starting = hooks.start(fixture.script, '1');
   const rejection = expect(starting).rejects.toMatchObject({ code: 'GONG-E153' });
   await vi.waitFor(() => expect(fixture.read('pid')).not.toBe(''), { timeout: 20_000 });
-  process.kill(defined(hooks.guardianPid, 'the watchdog is running'), 'SIGKILL');
+  process.kill(defined(hooks.watchdogPid, 'the watchdog is running'), 'SIGKILL');
   await rejection;
   await waitForExit(Number(fixture.read('pid')));
   expect(fixture.calls()).toEqual(['start 1', 'heal']);

@@ -4,9 +4,15 @@ import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster, HookCall, HookControl, HookedFault } from '../../contracts/cluster.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { extended } from '../extended.ts';
-import { GuardianClient, GuardianLost } from './guardian-client.ts';
-import { callScript, describeEnd, isGroupAlive, killGroup, type ScriptEnd } from './script-call.ts';
+import { extendCluster } from '../extend-cluster.ts';
+import { WatchdogClient, WatchdogLostError } from './watchdog-client.ts';
+import {
+  callScript,
+  formatScriptResult,
+  isGroupAlive,
+  killGroup,
+  type ScriptResult,
+} from './script-call.ts';
 
 export interface HooksOptions {
   /** The paths of all fault scripts, as the user passed them. */
@@ -33,7 +39,7 @@ export interface HooksOptions {
 export class Hooks implements HookControl, AsyncDisposable {
   readonly #options: HooksOptions;
   readonly #env: Readonly<Record<string, string>>;
-  readonly #watchdog: GuardianClient;
+  readonly #watchdog: WatchdogClient;
   /** Process groups that scripts left running in the background after the watchdog was lost. */
   readonly #backgroundGroups = new Set<number>();
   #queueTail: Promise<unknown> = Promise.resolve();
@@ -46,7 +52,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   private constructor(
     options: HooksOptions,
     env: Readonly<Record<string, string>>,
-    watchdog: GuardianClient,
+    watchdog: WatchdogClient,
   ) {
     this.#options = options;
     this.#env = env;
@@ -64,18 +70,18 @@ export class Hooks implements HookControl, AsyncDisposable {
     const absolute = scripts.map((script) => path.resolve(script));
     const setup = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
     try {
-      return new Hooks(options, env, await GuardianClient.start(setup));
+      return new Hooks(options, env, await WatchdogClient.start(setup));
     } catch (error) {
       throw watchdogLostError(error, logFile);
     }
   }
 
-  get guardianPid(): number | undefined {
+  get watchdogPid(): number | undefined {
     return this.#watchdog.pid;
   }
 
   /** The name of the active fault, such as `exec:./cut.sh`, or undefined if there is none. */
-  get inForce(): string | undefined {
+  get activeFault(): string | undefined {
     const scripts = [...this.#activeScripts];
     return scripts.length === 0 ? undefined : `exec:${scripts.join(', ')}`;
   }
@@ -187,7 +193,7 @@ export class Hooks implements HookControl, AsyncDisposable {
       try {
         return await this.#callViaWatchdog(script, args);
       } catch (error) {
-        if (!(error instanceof GuardianLost)) throw error;
+        if (!(error instanceof WatchdogLostError)) throw error;
       }
     }
     const { limitNs, logFile } = this.#options;
@@ -206,7 +212,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     });
   }
 
-  async #timed(args: readonly string[], act: () => Promise<ScriptEnd>): Promise<CompletedCall> {
+  async #timed(args: readonly string[], act: () => Promise<ScriptResult>): Promise<CompletedCall> {
     const { clock } = this.#options;
     const startedNs = clock.now();
     const end = await act();
@@ -226,7 +232,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     return turn;
   }
 
-  #scriptError(script: string, call: HookCall, end: ScriptEnd): UserError {
+  #scriptError(script: string, call: HookCall, end: ScriptResult): UserError {
     const { limitNs, logFile } = this.#options;
     const args = call.words.join(' ');
     const isHeal = call.words[0] === 'heal';
@@ -236,7 +242,7 @@ export class Hooks implements HookControl, AsyncDisposable {
       code: isHeal ? 'GONG-E152' : 'GONG-E151',
       what: end.isTimedOut
         ? `fault script ${script} did not finish "${args}" within ${limit} and was killed`
-        : `fault script ${script} failed during "${args}": ${describeEnd(end)}`,
+        : `fault script ${script} failed during "${args}": ${formatScriptResult(end)}`,
       why: lastLine(call.output) ?? 'the script printed no output',
       fix: isHeal
         ? `the fault may still be active: run ${script} heal manually and check why it fails`
@@ -250,7 +256,7 @@ export class Hooks implements HookControl, AsyncDisposable {
 
 interface CompletedCall {
   readonly call: HookCall;
-  readonly end: ScriptEnd;
+  readonly end: ScriptResult;
 }
 
 function watchdogLostError(cause: unknown, logFile: string): UserError {
@@ -284,12 +290,12 @@ function lastLine(output: string): string | undefined {
  * what a script does, so a node exit during a script's fault is attributed to that script.
  */
 export function withHooks(cluster: Cluster, hooks: Hooks): Cluster {
-  return extended(cluster, {
+  return extendCluster(cluster, {
     hooks,
     onUnexpectedExit: (listener) =>
       cluster.onUnexpectedExit((exit) => {
-        const { inForce } = hooks;
-        listener(inForce === undefined ? exit : { ...exit, explainedBy: inForce });
+        const { activeFault } = hooks;
+        listener(activeFault === undefined ? exit : { ...exit, explainedBy: activeFault });
       }),
     async [Symbol.asyncDispose]() {
       try {

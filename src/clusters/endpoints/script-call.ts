@@ -28,7 +28,7 @@ export interface ScriptRequest {
   readonly announce?: (pid: number) => Promise<void>;
 }
 
-export interface ScriptEnd {
+export interface ScriptResult {
   /** Null when the script was killed by a signal or did not start. */
   readonly code: number | null;
   readonly signal: string | null;
@@ -44,7 +44,7 @@ export interface ScriptEnd {
 export interface ScriptCall {
   /** The pid and process group id, or undefined when the script did not start. */
   readonly pid: number | undefined;
-  readonly ended: Promise<ScriptEnd>;
+  readonly ended: Promise<ScriptResult>;
   /** Sends SIGKILL to the script's whole process group. */
   kill(): void;
 }
@@ -81,7 +81,7 @@ function spawnScript(request: ScriptRequest): ScriptCall {
     isTimedOut = true;
     killGroup(pid);
   }, limitMs);
-  const ended = waitForExit(child).then((end): ScriptEnd => {
+  const ended = waitForExit(child).then((end): ScriptResult => {
     clearTimeout(timer);
     // Background processes may hold the pipes open, which must not keep this process alive.
     for (const stream of [stdout, stderr]) {
@@ -103,8 +103,8 @@ function openGate({ stdio }: ChildProcess): void {
 
 async function waitForExit(
   child: ChildProcess,
-): Promise<Pick<ScriptEnd, 'code' | 'signal' | 'spawnError'>> {
-  const { promise, resolve } = Promise.withResolvers<Pick<ScriptEnd, 'code' | 'signal'>>();
+): Promise<Pick<ScriptResult, 'code' | 'signal' | 'spawnError'>> {
+  const { promise, resolve } = Promise.withResolvers<Pick<ScriptResult, 'code' | 'signal'>>();
   const closed = new Promise<void>((done) => child.once('close', () => done()));
   child.once('exit', (code, signal) => resolve({ code, signal }));
   const failed = new Promise<string>((done) => {
@@ -160,10 +160,10 @@ class BoundedText {
 }
 
 /** Appends a call to the log. Write errors are ignored, because they must not prevent a heal. */
-function logCall(logFile: string, { script, args }: ScriptRequest, end: ScriptEnd): void {
+function logCall(logFile: string, { script, args }: ScriptRequest, end: ScriptResult): void {
   const { output } = end;
   const tail = output === '' || output.endsWith('\n') ? '' : '\n';
-  const line = `${new Date().toISOString()} ${script} ${args.join(' ')}: ${describeEnd(end)}\n`;
+  const line = `${new Date().toISOString()} ${script} ${args.join(' ')}: ${formatScriptResult(end)}\n`;
   try {
     appendFileSync(logFile, `${line}${output}${tail}`);
   } catch {
@@ -172,7 +172,7 @@ function logCall(logFile: string, { script, args }: ScriptRequest, end: ScriptEn
 }
 
 /** Formats a script's exit status, for example `exit 3`. */
-export function describeEnd({ code, signal, isTimedOut, spawnError }: ScriptEnd): string {
+export function formatScriptResult({ code, signal, isTimedOut, spawnError }: ScriptResult): string {
   if (spawnError !== undefined) return `did not start: ${spawnError}`;
   if (isTimedOut) return 'killed after the timeout';
   return signal === null ? `exit ${code}` : `killed by ${signal}`;

@@ -7,12 +7,12 @@ import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { nodeCommands } from './node-commands.ts';
-import { filesIn } from './node-files.ts';
+import { createLocalFileControl } from './node-files.ts';
 import {
   type ClaimedPorts,
   claimPorts,
   commonHost,
-  layOut,
+  assignPorts,
   portCount,
   type PortLayout,
   portsFrom,
@@ -82,9 +82,9 @@ async function choosePorts(
 ): Promise<ChosenPorts> {
   if (basePort === undefined) {
     const claimed = await claimPorts(portCount(nodes.length));
-    return { layout: layOut(nodes, claimed.ports), claimed };
+    return { layout: assignPorts(nodes, claimed.ports), claimed };
   }
-  const layout = layOut(nodes, portsFrom(basePort, nodes.length));
+  const layout = assignPorts(nodes, portsFrom(basePort, nodes.length));
   await requireFree(layout);
   return { layout };
 }
@@ -113,7 +113,7 @@ async function launch(
       logDir: options.logDir,
       removeOnExit: options.removeOnExit ?? [],
       claimed,
-      files: filesIn(options.dataDir),
+      files: createLocalFileControl(options.dataDir),
     }),
   );
   options.signal?.throwIfAborted();

@@ -64,9 +64,9 @@ export class LinkConnection {
   }
 
   /** Called when a delay or throttle is removed from the link. */
-  hurry(): void {
-    this.#requestPipe.hurry();
-    this.#responsePipe?.hurry();
+  reschedule(): void {
+    this.#requestPipe.reschedule();
+    this.#responsePipe?.reschedule();
     if (this.#isBroken && this.#gate.isOpen) this.#resetAfterDelay();
   }
 

@@ -4,7 +4,7 @@ import { nodeId } from '../../contracts/names.ts';
 import { LinkTable } from './link-table.ts';
 import { claimPorts } from './ports.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest } from './socks.ts';
-import { dial, type End, letPassWhatCan, openServer, until } from './testing/link-ends.ts';
+import { dial, type ConnectionEnd, drainProxies, openServer, until } from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -44,7 +44,7 @@ async function openTable() {
 }
 
 /** Sends each message after the response to the previous one. */
-async function sendInOrder(end: End, messages: readonly Buffer[]): Promise<void> {
+async function sendInOrder(end: ConnectionEnd, messages: readonly Buffer[]): Promise<void> {
   for (const message of messages) {
     const before = end.bytes;
     end.socket.write(message);
@@ -71,7 +71,7 @@ test('a cut link accepts a SOCKS connection and holds its data until the heal', 
   const from = await dial(port);
   await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   from.socket.write('hello');
-  await letPassWhatCan();
+  await drainProxies();
   expect([from.text, server.ends.length]).toEqual([CONNECTED, 0]);
   table.heal(1);
   await until(() => expect(server.ends[0]?.text).toBe('hello'));

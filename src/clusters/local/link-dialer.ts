@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { HOST, type DialerSpec } from './protocol.ts';
-import { readSocksGreeting, readSocksLogin, readSocksRequest, SOCKS } from './socks.ts';
+import { readSocksGreeting, readSocksLogin, readSocksRequest, SOCKS_RESPONSES } from './socks.ts';
 
 /** An upper bound on the size of a SOCKS greeting, login and request together. */
 const HANDSHAKE_BYTES_MAX = 1024;
@@ -79,28 +79,29 @@ function performHandshake(
       const greeting = readSocksGreeting(received);
       if (greeting === undefined) return;
       if (greeting === 'malformed') return refuse();
-      if (!greeting.knowsLogin) return refuse(SOCKS.noMethod);
+      if (!greeting.supportsLogin) return refuse(SOCKS_RESPONSES.noMethod);
       step = 'login';
-      next(greeting.bytes, SOCKS.useLogin);
+      next(greeting.bytes, SOCKS_RESPONSES.useLogin);
     }
     if (step === 'login') {
       const login = readSocksLogin(received);
       if (login === undefined) return;
       if (login === 'malformed') return refuse();
       from = [...known].find((node) => node === login.user);
-      if (from === undefined) return refuse(SOCKS.loginRefused);
+      if (from === undefined) return refuse(SOCKS_RESPONSES.loginRefused);
       step = 'request';
-      next(login.bytes, SOCKS.loginAccepted);
+      next(login.bytes, SOCKS_RESPONSES.loginAccepted);
     }
     const request = readSocksRequest(received);
     if (request === undefined) return;
     if (request === 'malformed') return refuse();
     const to = nodes.get(request.host);
-    if (from === undefined || to === undefined || to === from) return refuse(SOCKS.unreachable);
+    if (from === undefined || to === undefined || to === from)
+      return refuse(SOCKS_RESPONSES.unreachable);
     socket.off('data', onData);
     const rest = received.subarray(request.bytes);
     if (rest.length > 0) socket.unshift(rest);
-    socket.write(SOCKS.connected);
+    socket.write(SOCKS_RESPONSES.connected);
     take({ from, to });
   }
   socket.on('data', onData);

@@ -2,8 +2,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Throttle } from './link-gate.ts';
-import { PORTION_BYTES } from './link-pipe.ts';
-import { connectThrough, dial, letPassWhatCan, openLink, until } from './testing/link-ends.ts';
+import { PACKET_BYTES } from './link-pipe.ts';
+import { connectThrough, dial, drainProxies, openLink, until } from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -15,7 +15,7 @@ const SHORT_DELAY = { delayNs: 20 * MILLISECOND, jitterNs: 20 * MILLISECOND };
 test('a slow link delivers all data in order in both directions and counts it as delayed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(SHORT_DELAY);
+  link.proxy.addDelay(SHORT_DELAY);
   to.socket.on('data', (chunk) => to.socket.write(chunk));
   let sent = '';
   for (let i = 0; i < 40; i++) {
@@ -33,14 +33,14 @@ test('a slow link delivers all data in order in both directions and counts it as
 test("removing a link's delay immediately delivers the waiting data and then the FIN", async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(VERY_LONG_DELAY);
+  link.proxy.addDelay(VERY_LONG_DELAY);
   from.socket.write('-one');
-  await letPassWhatCan();
+  await drainProxies();
   from.socket.end('-two');
   to.socket.write('-back');
-  await letPassWhatCan();
+  await drainProxies();
   expect([to.text, to.hasFin, from.text]).toEqual(['hello', false, 'welcome']);
-  link.proxy.hurry(VERY_LONG_DELAY);
+  link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-one-two', true]));
   await until(() => expect(from.text).toBe('welcome-back'));
   // Bytes that were released early do not count as delayed.
@@ -50,19 +50,19 @@ test("removing a link's delay immediately delivers the waiting data and then the
 test('the longest delay on a link applies, and removing it reschedules waiting data', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(SHORT_DELAY);
-  link.proxy.slow(VERY_LONG_DELAY);
+  link.proxy.addDelay(SHORT_DELAY);
+  link.proxy.addDelay(VERY_LONG_DELAY);
   const even = { ...SHORT_DELAY };
-  link.proxy.slow(even);
+  link.proxy.addDelay(even);
   from.socket.write('!');
-  await letPassWhatCan();
-  link.proxy.hurry(even);
-  await letPassWhatCan();
+  await drainProxies();
+  link.proxy.removeDelay(even);
+  await drainProxies();
   expect(to.text).toBe('hello');
-  link.proxy.hurry(VERY_LONG_DELAY);
+  link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect(to.text).toBe('hello!'));
   expect(link.proxy.traffic().delayedBytes).toBe(1);
-  link.proxy.hurry(SHORT_DELAY);
+  link.proxy.removeDelay(SHORT_DELAY);
   from.socket.write('?');
   await until(() => expect(to.text).toBe('hello!?'));
   expect(link.proxy.traffic().delayedBytes).toBe(1);
@@ -71,32 +71,32 @@ test('the longest delay on a link applies, and removing it reschedules waiting d
 test('a cut holds delayed data even after its delay has passed or been removed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(SHORT_DELAY);
+  link.proxy.addDelay(SHORT_DELAY);
   link.proxy.hold();
   from.socket.write('-held');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  await letPassWhatCan();
-  link.proxy.hurry(SHORT_DELAY);
-  await letPassWhatCan();
+  await drainProxies();
+  link.proxy.removeDelay(SHORT_DELAY);
+  await drainProxies();
   expect(to.text).toBe('hello');
-  link.proxy.slow(VERY_LONG_DELAY);
+  link.proxy.addDelay(VERY_LONG_DELAY);
   link.proxy.release();
   await until(() => expect(to.text).toBe('hello-held'));
   from.socket.write('-late');
-  await letPassWhatCan();
+  await drainProxies();
   link.proxy.hold();
   expect(link.proxy.traffic().heldBytes).toBe(10);
   link.proxy.release();
-  await letPassWhatCan();
+  await drainProxies();
   expect(to.text).toBe('hello-held');
-  link.proxy.hurry(VERY_LONG_DELAY);
+  link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect(to.text).toBe('hello-held-late'));
 });
 
 test('a slow link buffers a few megabytes and then applies back-pressure', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(VERY_LONG_DELAY);
+  link.proxy.addDelay(VERY_LONG_DELAY);
   const bytes = 64 * 1024 * 1024;
   from.socket.write(randomBytes(bytes));
   // An instantaneous cut counts the waiting bytes as held and has no other effect.
@@ -107,11 +107,11 @@ test('a slow link buffers a few megabytes and then applies back-pressure', async
     return link.proxy.traffic().heldBytes - before;
   };
   await until(() => expect(waiting()).toBeGreaterThanOrEqual(4 * 1024 * 1024));
-  await letPassWhatCan();
+  await drainProxies();
   expect(waiting()).toBeLessThan(5 * 1024 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
   expect(to.bytes).toBe('hello'.length);
-  link.proxy.hurry(VERY_LONG_DELAY);
+  link.proxy.removeDelay(VERY_LONG_DELAY);
   await until(() => expect(to.bytes).toBe('hello'.length + bytes));
 });
 
@@ -120,12 +120,12 @@ test('a slow link delays an RST like any data', async () => {
     const link = await openLink();
     const ends = await connectThrough(link);
     const other = victim === 'from' ? ends.to : ends.from;
-    link.proxy.slow(VERY_LONG_DELAY);
-    link.proxy.slow(SHORT_DELAY);
+    link.proxy.addDelay(VERY_LONG_DELAY);
+    link.proxy.addDelay(SHORT_DELAY);
     ends[victim].socket.resetAndDestroy();
-    await letPassWhatCan();
+    await drainProxies();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
-    link.proxy.hurry(VERY_LONG_DELAY);
+    link.proxy.removeDelay(VERY_LONG_DELAY);
     await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
   }
 });
@@ -145,9 +145,9 @@ test('a link reset closes every connection on both sides and allows new connecti
 test('a link reset is immediate on a slow link and drops the data in flight', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(VERY_LONG_DELAY);
+  link.proxy.addDelay(VERY_LONG_DELAY);
   from.socket.write('-lost');
-  await letPassWhatCan();
+  await drainProxies();
   expect(link.proxy.reset()).toBe(1);
   await until(() => expect([from.error, to.error]).toEqual(['ECONNRESET', 'ECONNRESET']));
   expect(to.text).toBe('hello');
@@ -162,7 +162,7 @@ test('a reset of a cut link happens once at the heal, also for connections opene
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   expect(link.proxy.reset()).toBe(0);
   expect(link.proxy.reset()).toBe(0);
-  await letPassWhatCan();
+  await drainProxies();
   for (const end of [from, to, held]) {
     expect([end.hasFin, end.error, end.isClosed]).toEqual([false, undefined, false]);
   }
@@ -180,7 +180,7 @@ test('an RST that a node sent during a cut is not counted as an injected reset',
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
   from.socket.resetAndDestroy();
-  await letPassWhatCan();
+  await drainProxies();
   expect(link.proxy.reset()).toBe(0);
   link.proxy.release();
   await until(() => expect(to.error).toBe('ECONNRESET'));
@@ -194,42 +194,42 @@ const GREETING_BYTES = 'hello'.length;
 test('a throttled link sends one packet at a time, and the rest as soon as the throttle is removed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.narrow(ONE_BYTE_PER_SECOND);
-  from.socket.end(randomBytes(PORTION_BYTES * 3));
+  link.proxy.addThrottle(ONE_BYTE_PER_SECOND);
+  from.socket.end(randomBytes(PACKET_BYTES * 3));
   to.socket.write('-back');
   // The first packet is sent immediately and occupies the link for longer than the test.
-  await until(() => expect(to.bytes).toBe(GREETING_BYTES + PORTION_BYTES));
+  await until(() => expect(to.bytes).toBe(GREETING_BYTES + PACKET_BYTES));
   await until(() => expect(from.text).toBe('welcome-back'));
-  await letPassWhatCan();
-  expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + PORTION_BYTES, false]);
+  await drainProxies();
+  expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + PACKET_BYTES, false]);
   expect(link.proxy.traffic().throttledBytes).toBe(0);
-  link.proxy.widen(ONE_BYTE_PER_SECOND);
+  link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
   await until(() =>
-    expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + 3 * PORTION_BYTES, true]),
+    expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + 3 * PACKET_BYTES, true]),
   );
 });
 
 test('the lowest bandwidth limit applies, and throttled data is counted and arrives intact', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.narrow({ bytesPerSecond: 1e9 });
-  link.proxy.narrow({ bytesPerSecond: 1e6 });
-  const all = randomBytes(PORTION_BYTES * 10);
+  link.proxy.addThrottle({ bytesPerSecond: 1e9 });
+  link.proxy.addThrottle({ bytesPerSecond: 1e6 });
+  const all = randomBytes(PACKET_BYTES * 10);
   from.socket.write(all);
   await until(() => expect(to.bytes).toBe(GREETING_BYTES + all.length));
   expect(to.digest()).toBe(createHash('sha256').update('hello').update(all).digest('hex'));
   // All packets count except those that found the link idle, such as the first.
-  expect(link.proxy.traffic().throttledBytes).toBeGreaterThan(PORTION_BYTES);
+  expect(link.proxy.traffic().throttledBytes).toBeGreaterThan(PACKET_BYTES);
   expect(link.proxy.traffic().delayedBytes).toBe(0);
-  link.proxy.narrow(ONE_BYTE_PER_SECOND);
+  link.proxy.addThrottle(ONE_BYTE_PER_SECOND);
   // These bytes occupy the link for longer than the test.
   const long = 'x'.repeat(120);
   from.socket.write(long);
   const bytes = GREETING_BYTES + all.length + long.length;
   await until(() => expect(to.bytes).toBe(bytes));
   from.socket.write('!');
-  await letPassWhatCan();
+  await drainProxies();
   expect(to.bytes).toBe(bytes);
-  link.proxy.widen(ONE_BYTE_PER_SECOND);
+  link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
   await until(() => expect(to.bytes).toBe(bytes + 1));
 });

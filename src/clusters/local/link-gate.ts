@@ -58,12 +58,12 @@ export class LinkGate {
   }
 
   /** Adds a delay. Delays are compared by object identity. */
-  slow(delay: LinkDelay): void {
+  addDelay(delay: LinkDelay): void {
     this.#delays.add(delay);
     this.#delay = longest(this.#delays);
   }
 
-  hurry(delay: LinkDelay): void {
+  removeDelay(delay: LinkDelay): void {
     this.#delays.delete(delay);
     this.#delay = longest(this.#delays);
   }
@@ -82,11 +82,11 @@ export class LinkGate {
     return performance.now() + (this.#delay.delayNs + this.#delay.jitterNs) / MILLISECOND;
   }
 
-  narrow(throttle: Throttle): void {
+  addThrottle(throttle: Throttle): void {
     this.#throttles.add(throttle);
   }
 
-  widen(throttle: Throttle): void {
+  removeThrottle(throttle: Throttle): void {
     this.#throttles.delete(throttle);
     // The busy time was computed with the removed limit, so discard it.
     for (const lane of [this.forth, this.back]) lane.freeMs = 0;

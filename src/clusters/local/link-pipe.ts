@@ -4,7 +4,7 @@ import type { Lane, LinkGate } from './link-gate.ts';
 /** The amount that one direction of a connection buffers before it stops reading. */
 const PENDING_BYTES_MAX = 64 * 1024;
 /** The packet size on a throttled link, so that a heartbeat need not wait for a whole snapshot. */
-export const PORTION_BYTES: number = 1_400;
+export const PACKET_BYTES: number = 1_400;
 /** The buffer limit on a slow link. A small buffer would turn a delay into a bandwidth limit. */
 const SLOW_PENDING_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -74,7 +74,7 @@ export class Pipe {
   }
 
   /** Called when a delay or throttle is removed. Caps each wait at the remaining maximum delay. */
-  hurry(): void {
+  reschedule(): void {
     const dueMsMax = this.#gate.dueMsMax();
     this.#dueMs.forEach((dueMs, i) => {
       this.#dueMs[i] = Math.min(dueMs, dueMsMax);
@@ -119,8 +119,8 @@ export class Pipe {
   /** Dequeues as much of the next chunk as the bandwidth allows, or nothing on a busy link. */
   #take(next: Buffer): Buffer | undefined {
     const { bytesPerSecond } = this.#gate;
-    const isEntireChunk = bytesPerSecond === undefined || next.length <= PORTION_BYTES;
-    const packet = isEntireChunk ? next : next.subarray(0, PORTION_BYTES);
+    const isEntireChunk = bytesPerSecond === undefined || next.length <= PACKET_BYTES;
+    const packet = isEntireChunk ? next : next.subarray(0, PACKET_BYTES);
     if (bytesPerSecond !== undefined) {
       if (!this.#isDue(this.#lane.freeMs)) {
         this.#hasQueued = true;
@@ -134,7 +134,7 @@ export class Pipe {
       this.#pending.shift();
       this.#dueMs.shift();
     } else {
-      this.#pending[0] = next.subarray(PORTION_BYTES);
+      this.#pending[0] = next.subarray(PACKET_BYTES);
     }
     return packet;
   }

@@ -3,7 +3,14 @@ import { connect, type Socket } from 'node:net';
 import { expect, test, vi } from 'vitest';
 import { LinkProxy } from './link-proxy.ts';
 import { HOST } from './protocol.ts';
-import { connectThrough, dial, End, letPassWhatCan, openLink, until } from './testing/link-ends.ts';
+import {
+  connectThrough,
+  dial,
+  ConnectionEnd,
+  drainProxies,
+  openLink,
+  until,
+} from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -80,7 +87,7 @@ test('no data crosses a cut link in either direction, and the heal delivers all 
   from.socket.write('-request');
   to.socket.write('-answer');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(15));
-  await letPassWhatCan();
+  await drainProxies();
   expect([to.text, from.text]).toEqual(['hello', 'welcome']);
   expect(link.proxy.traffic().forwardedBytes).toBe(12);
   link.proxy.release();
@@ -104,10 +111,10 @@ test('a cut holds the bytes that the proxy has read but not yet written', async 
   const crossed = link.proxy.traffic().forwardedBytes - 'welcome'.length;
   expect(link.proxy.traffic().heldBytes).toBeGreaterThan(0);
   to.socket.resume();
-  await letPassWhatCan();
+  await drainProxies();
   // Only the kernel's buffers and the chunk that was being written arrive.
   await until(() => expect(to.bytes).toBe(crossed));
-  await letPassWhatCan();
+  await drainProxies();
   expect(to.bytes).toBe(crossed);
   link.proxy.release();
   await until(() => expect(to.bytes).toBe(32 * 1024 * 1024 + 5));
@@ -119,7 +126,7 @@ test('a cut link applies back-pressure by no longer reading', async () => {
   link.proxy.hold();
   from.socket.write(randomBytes(64 * 1024 * 1024));
   await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(60_000));
-  await letPassWhatCan();
+  await drainProxies();
   expect(link.proxy.traffic().heldBytes).toBeLessThan(256 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
 });
@@ -130,7 +137,7 @@ test('a FIN does not cross during a cut, and follows the held bytes at the heal'
   link.proxy.hold();
   from.socket.end('-last');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  await letPassWhatCan();
+  await drainProxies();
   expect([to.text, to.hasFin]).toEqual(['hello', false]);
   link.proxy.release();
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-last', true]));
@@ -144,7 +151,7 @@ test('an RST does not cross during a cut, and resets the other side at the heal'
     const other = victim === 'from' ? ends.to : ends.from;
     link.proxy.hold();
     ends[victim].socket.resetAndDestroy();
-    await letPassWhatCan();
+    await drainProxies();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
     link.proxy.release();
     await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
@@ -158,7 +165,7 @@ test('a stream that lost data during a cut is reset instead of continuing after 
   from.socket.write('-lost');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   from.socket.resetAndDestroy();
-  await letPassWhatCan();
+  await drainProxies();
   link.proxy.release();
   await until(() => expect(to.error).toBe('ECONNRESET'));
   expect(to.text).toBe('hello');
@@ -170,7 +177,7 @@ test('a link works after the heal even if both sides of a connection closed duri
   link.proxy.hold();
   from.socket.destroy();
   to.socket.destroy();
-  await letPassWhatCan();
+  await drainProxies();
   link.proxy.release();
   const next = await connectThrough(link);
   expect(next.to.error).toBeUndefined();
@@ -184,7 +191,7 @@ test('connections opened during a cut are held and reach the destination after t
   const silent = await dial(link.port);
   silent.socket.end();
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
-  await letPassWhatCan();
+  await drainProxies();
   expect(link.server.ends).toEqual([]);
   link.proxy.release();
   await until(() => expect(link.server.ends.map((end) => end.text)).toEqual(['knock']));
@@ -202,7 +209,7 @@ test('a link with overlapping cuts reopens when the last cut is healed', async (
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(1));
   link.proxy.release();
   expect(link.proxy.isCut).toBe(true);
-  await letPassWhatCan();
+  await drainProxies();
   expect(to.text).toBe('hello');
   link.proxy.release();
   await until(() => expect(to.text).toBe('hello!'));
@@ -215,13 +222,13 @@ test('connections to a stopped node are reset, even if the node stopped during a
   const held = await dial(link.port);
   held.socket.write('anyone?');
   link.server.close();
-  await letPassWhatCan();
+  await drainProxies();
   expect([from.hasFin, from.isClosed, held.isClosed]).toEqual([false, false, false]);
   link.proxy.release();
   await until(() => expect(from.hasFin || from.isClosed).toBe(true));
   await until(() => expect(held.error).toBe('ECONNRESET'));
   const late = connect({ host: HOST, port: link.port });
-  const end = new End(late);
+  const end = new ConnectionEnd(late);
   await until(() => expect(end.error).toBe('ECONNRESET'));
 });
 

@@ -64,24 +64,24 @@ export class LinkProxy implements AsyncDisposable {
   }
 
   /** Delays data that arrives from now on. The longest active delay applies. */
-  slow(delay: LinkDelay): void {
-    this.#gate.slow(delay);
+  addDelay(delay: LinkDelay): void {
+    this.#gate.addDelay(delay);
   }
 
   /** Removes a delay. Waiting data is rescheduled as if it had just arrived. */
-  hurry(delay: LinkDelay): void {
-    this.#gate.hurry(delay);
-    for (const connection of this.#connections) connection.hurry();
+  removeDelay(delay: LinkDelay): void {
+    this.#gate.removeDelay(delay);
+    for (const connection of this.#connections) connection.reschedule();
   }
 
   /** Limits the bandwidth. The lowest active limit applies. */
-  narrow(throttle: Throttle): void {
-    this.#gate.narrow(throttle);
+  addThrottle(throttle: Throttle): void {
+    this.#gate.addThrottle(throttle);
   }
 
-  widen(throttle: Throttle): void {
-    this.#gate.widen(throttle);
-    for (const connection of this.#connections) connection.hurry();
+  removeThrottle(throttle: Throttle): void {
+    this.#gate.removeThrottle(throttle);
+    for (const connection of this.#connections) connection.reschedule();
   }
 
   /** Resets all connections and returns their number. On a cut link, this waits for the heal. */

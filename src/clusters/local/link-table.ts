@@ -13,7 +13,7 @@ export class LinkTable implements AsyncDisposable {
   readonly #heals = new Map<number, () => void>();
   #dialer: LinkDialer | undefined;
 
-  async answer(request: LinkRequest): Promise<SupervisorResult> {
+  async handleRequest(request: LinkRequest): Promise<SupervisorResult> {
     switch (request.type) {
       case 'open':
         await this.open(request.links, request.dialer);
@@ -73,9 +73,9 @@ export class LinkTable implements AsyncDisposable {
     this.#inject(fault, () => {
       // Delays are compared by identity, so each fault needs its own object.
       const own = { ...delay };
-      for (const proxy of proxies) proxy.slow(own);
+      for (const proxy of proxies) proxy.addDelay(own);
       return () => {
-        for (const proxy of proxies) proxy.hurry(own);
+        for (const proxy of proxies) proxy.removeDelay(own);
       };
     });
   }
@@ -84,9 +84,9 @@ export class LinkTable implements AsyncDisposable {
     const proxies = this.#proxiesOf(links);
     this.#inject(fault, () => {
       const own = { bytesPerSecond };
-      for (const proxy of proxies) proxy.narrow(own);
+      for (const proxy of proxies) proxy.addThrottle(own);
       return () => {
-        for (const proxy of proxies) proxy.widen(own);
+        for (const proxy of proxies) proxy.removeThrottle(own);
       };
     });
   }

@@ -12,10 +12,10 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { launchLocalCluster, type LocalClusterOptions } from './launch.ts';
 import { LocalCluster } from './local-cluster.ts';
-import { filesIn } from './node-files.ts';
-import { hasListener } from './port-holder.ts';
-import { claimPorts, layOut, portCount } from './ports.ts';
-import { identify, isAlive, isStopped, type ProcessIdentity } from './proc.ts';
+import { createLocalFileControl } from './node-files.ts';
+import { hasListener } from './port-owner.ts';
+import { claimPorts, assignPorts, portCount } from './ports.ts';
+import { identifyProcess, isAlive, isStopped, type ProcessIdentity } from './proc.ts';
 import { HOST } from './protocol.ts';
 import type { FakeStatus } from './testdata/fake-node.ts';
 import { fakeTarget } from './testdata/fake-target.ts';
@@ -73,7 +73,7 @@ async function send(cluster: LocalCluster, from: NodeId, to: NodeId, text: strin
 /** Identifies all processes of the cluster, so that a test can check for survivors. */
 function processesOf(cluster: LocalCluster): ProcessIdentity[] {
   const pids = [cluster.supervisorPid, ...cluster.nodes.map((node) => cluster.processes.pid(node))];
-  return pids.filter((pid) => pid !== undefined).map(identify);
+  return pids.filter((pid) => pid !== undefined).map(identifyProcess);
 }
 
 function alive(processes: readonly ProcessIdentity[]): number[] {
@@ -135,7 +135,7 @@ test('a killed node exits and restarts as a new process with the same data', asy
   const before = await status(cluster, n2);
   await cluster.processes.kill(n2);
   expect(cluster.processes.pid(n2)).toBeUndefined();
-  expect(isAlive(identify(before.pid))).toBe(false);
+  expect(isAlive(identifyProcess(before.pid))).toBe(false);
   await cluster.processes.kill(n2);
   await cluster.processes.start(n2);
   const after = await status(cluster, n2);
@@ -155,7 +155,7 @@ const wrappedTarget = {
 
 test('pause, kill and shutdown reach a node that runs under a wrapper process', async () => {
   const { cluster, exits } = await launch({ target: wrappedTarget, nodes: 1 });
-  const first = identify((await status(cluster, n1)).pid);
+  const first = identifyProcess((await status(cluster, n1)).pid);
   expect(first.pid).not.toBe(cluster.processes.pid(n1));
   await cluster.processes.pause(n1);
   await until(async () => expect(await isStopped(first.pid)).toBe(true));
@@ -164,7 +164,7 @@ test('pause, kill and shutdown reach a node that runs under a wrapper process', 
   await cluster.processes.kill(n1);
   expect(isAlive(first)).toBe(false);
   await cluster.processes.start(n1);
-  const second = identify((await status(cluster, n1)).pid);
+  const second = identifyProcess((await status(cluster, n1)).pid);
   await cluster[Symbol.asyncDispose]();
   await until(() => expect(isAlive(second)).toBe(false));
   expect(exits).toEqual([]);
@@ -175,7 +175,7 @@ test('a node that was stopped by SIGSTOP can be killed', async () => {
   const pid = defined(cluster.processes.pid(n1), 'the node is running');
   process.kill(pid, 'SIGSTOP');
   await cluster.processes.kill(n1);
-  expect(isAlive(identify(pid))).toBe(false);
+  expect(isAlive(identifyProcess(pid))).toBe(false);
   expect(exits).toEqual([]);
 });
 
@@ -460,7 +460,7 @@ test('a launch that is aborted at any step leaves no listener behind', async () 
 
 test('a link port that another process takes after the free-port check is named in the error', async () => {
   await using claimed = await claimPorts(portCount(2));
-  const layout = layOut([n1, n2], claimed.ports);
+  const layout = assignPorts([n1, n2], claimed.ports);
   const { port } = defined(layout.links[1], 'n2->n1');
   const server = createServer().listen(port, HOST);
   await once(server, 'listening');
@@ -472,7 +472,7 @@ test('a link port that another process takes after the free-port check is named 
       specs: new Map(),
       logDir: directory,
       removeOnExit: [],
-      files: filesIn(directory),
+      files: createLocalFileControl(directory),
     }),
   ).rejects.toMatchObject({
     code: 'GONG-E031',

@@ -14,12 +14,12 @@ import { UserError } from '../../lib/user-error.ts';
 import { ExitReporter } from '../exit-reporter.ts';
 import { SerialQueue } from '../serial-queue.ts';
 import type { NodeCommands } from './node-commands.ts';
-import { hasListener } from './port-holder.ts';
-import { commonHost, type PortLayout, portInUse } from './ports.ts';
+import { hasListener } from './port-owner.ts';
+import { commonHost, type PortLayout, portInUseError } from './ports.ts';
 import { type DialerSpec, HOST, type LinkFault, type NodeEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
-export interface LocalClusterParts extends NodeCommands {
+export interface LocalClusterSetup extends NodeCommands {
   readonly layout: PortLayout;
   /** The nodes that are not initial members. By default there are none. */
   readonly spares?: readonly NodeId[];
@@ -42,14 +42,14 @@ export class LocalCluster implements Cluster {
   readonly links: LinkControl;
   readonly files: FileControl;
   readonly versions?: VersionControl;
-  readonly #options: LocalClusterParts;
+  readonly #options: LocalClusterSetup;
   readonly #supervisor: SupervisorClient;
   readonly #exits: ExitReporter;
   readonly #queue = new SerialQueue();
   #nextFault = 1;
 
   private constructor(
-    options: LocalClusterParts,
+    options: LocalClusterSetup,
     supervisor: SupervisorClient,
     exits: ExitReporter,
   ) {
@@ -92,7 +92,7 @@ export class LocalCluster implements Cluster {
    *
    * @throws UserError (`infrastructure`; GONG-E031 when a link's port is in use)
    */
-  static async open(options: LocalClusterParts): Promise<LocalCluster> {
+  static async open(options: LocalClusterSetup): Promise<LocalCluster> {
     const exits = new ExitReporter();
     const onNodeEvent = (event: NodeEvent): void => {
       if (event.type !== 'exited' || event.isExpected) return;
@@ -116,7 +116,7 @@ export class LocalCluster implements Cluster {
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       if (!(error instanceof SupervisorFailure) || error.port === undefined) throw error;
-      throw await portInUse(error.port, options.layout, error);
+      throw await portInUseError(error.port, options.layout, error);
     }
   }
 
@@ -152,7 +152,7 @@ export class LocalCluster implements Cluster {
     for (const port of [ports.clientPort, ports.peerPort]) {
       if (!(await hasListener(port))) continue;
       const cause = new Error(`another process is listening on ${HOST}:${port}`);
-      throw await portInUse(port, this.#options.layout, cause);
+      throw await portInUseError(port, this.#options.layout, cause);
     }
     const spec = defined(this.#options.specs.get(node), 'every node has a launch spec');
     const logFile = join(this.#options.logDir, `${node}.log`);
@@ -184,7 +184,7 @@ export class LocalCluster implements Cluster {
     return {
       [Symbol.asyncDispose]: async () => {
         // A cluster that is shutting down has no links left to heal.
-        if (this.#supervisor.isEnding) return;
+        if (this.#supervisor.isShuttingDown) return;
         healing ??= this.#supervisor.request({ type: 'heal', fault });
         await healing;
       },

@@ -7,7 +7,7 @@ import type { FileControl } from '../../contracts/cluster.ts';
  *
  * @param dataDir - contains one directory per node, named after the node
  */
-export function filesIn(dataDir: string): FileControl {
+export function createLocalFileControl(dataDir: string): FileControl {
   return {
     async open(node) {
       const root = path.join(dataDir, node);
@@ -36,8 +36,8 @@ export function filesIn(dataDir: string): FileControl {
           await using handle = await open(path.join(root, file), 'r+');
           await handle.write(bytes, 0, bytes.length, at);
         },
-        takeAway: (file) => move(file, root, stash),
-        putBack: (file) => move(file, stash, root),
+        moveAside: (file) => move(file, root, stash),
+        restore: (file) => move(file, stash, root),
         [Symbol.asyncDispose]: async () => {},
       };
     },

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
-import { lastLines, lengthOf } from '../../lib/log-tail.ts';
+import { lastLines, logSize } from '../../lib/log-tail.ts';
 import {
   hasEnded,
   isAlive,
@@ -58,7 +58,7 @@ export class NodeProcesses {
     assert(!this.#isStopping, `${node} cannot start: the cluster is shutting down`);
     assert(!this.#running.has(node), `${node} is already running`);
     const log = openSync(logFile, 'a');
-    const logOffset = lengthOf(logFile);
+    const logOffset = logSize(logFile);
     let child: ChildProcess;
     try {
       // The stdin pipe closes when the supervisor dies, which signals the node to exit.
@@ -192,15 +192,15 @@ export class NodeProcesses {
       signalGroup(running, isPaused(running) ? 'SIGKILL' : 'SIGTERM');
     }
     try {
-      await this.waitUntilGone(graceMs);
+      await this.waitForAllExits(graceMs);
     } catch {
       this.killAllNow();
-      await this.waitUntilGone(KILL_LIMIT_MS);
+      await this.waitForAllExits(KILL_LIMIT_MS);
     }
   }
 
   /** Resolves when all nodes have exited. @throws TimeLimitError after `limitMs` */
-  async waitUntilGone(limitMs: number): Promise<void> {
+  async waitForAllExits(limitMs: number): Promise<void> {
     const all = Promise.all([...this.#running.values()].map((running) => running.exit));
     await withTimeLimit(all, limitMs, `${[...this.#running.keys()].join(', ')} did not exit`);
   }

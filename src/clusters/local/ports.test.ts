@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { describeHolder, hasListener } from './port-holder.ts';
-import { claimPorts, layOut, portsFrom } from './ports.ts';
+import { describePortOwner, hasListener } from './port-owner.ts';
+import { claimPorts, assignPorts, portsFrom } from './ports.ts';
 import { HOST } from './protocol.ts';
 
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 
 test('ports after the base port are assigned to clients, peers, links and the dialer, in that order', () => {
-  const layout = layOut(nodes, portsFrom(7100, 3));
+  const layout = assignPorts(nodes, portsFrom(7100, 3));
   expect(layout.nodes).toEqual([
     { node: 'n1', clientPort: 7101, peerPort: 7104 },
     { node: 'n2', clientPort: 7102, peerPort: 7105 },
@@ -60,7 +60,7 @@ test('disposing of a port reservation releases it', async () => {
   const claim = (claimed.ports[0] ?? 0) - 1;
   const isOurs = async (): Promise<boolean> =>
     (await hasListener(claim)) &&
-    (await describeHolder(claim))?.startsWith(`pid ${process.pid} `) !== false;
+    (await describePortOwner(claim))?.startsWith(`pid ${process.pid} `) !== false;
   expect(await isOurs()).toBe(true);
   await claimed[Symbol.asyncDispose]();
   expect(await isOurs()).toBe(false);
@@ -71,11 +71,11 @@ test.runIf(process.platform === 'linux')(
   async () => {
     await using claimed = await claimPorts(1);
     const [port = 0] = claimed.ports;
-    expect([await hasListener(port), await describeHolder(port)]).toEqual([false, undefined]);
+    expect([await hasListener(port), await describePortOwner(port)]).toEqual([false, undefined]);
     const server = createServer().listen(port, HOST);
     onTestFinished(() => void server.close());
     await once(server, 'listening');
     expect(await hasListener(port)).toBe(true);
-    expect(await describeHolder(port)).toMatch(new RegExp(`^pid ${process.pid} \\(`));
+    expect(await describePortOwner(port)).toMatch(new RegExp(`^pid ${process.pid} \\(`));
   },
 );

@@ -3,7 +3,7 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { isBlockedByFetch } from '../../lib/blocked-ports.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { describeHolder } from './port-holder.ts';
+import { describePortOwner } from './port-owner.ts';
 import { HOST } from './protocol.ts';
 
 /** Higher ports are ephemeral: the kernel assigns them to outgoing connections. */
@@ -38,7 +38,7 @@ export function portCount(nodes: number): number {
 }
 
 /** Assigns ports in a fixed order: client ports, peer ports, links (by `from`, `to`), dialer. */
-export function layOut(nodes: readonly NodeId[], ports: readonly number[]): PortLayout {
+export function assignPorts(nodes: readonly NodeId[], ports: readonly number[]): PortLayout {
   assert(ports.length === portCount(nodes.length), 'the number of ports matches the layout');
   const at = (index: number): number => defined(ports[index], 'the port index is in range');
   const pairs = nodes.flatMap((from) =>
@@ -124,18 +124,18 @@ export async function claimPorts(
 export async function requireFree(layout: PortLayout): Promise<void> {
   for (const { port } of listRoles(layout)) {
     const error = await bindError(port);
-    if (error !== undefined) throw await portInUse(port, layout, error);
+    if (error !== undefined) throw await portInUseError(port, layout, error);
   }
 }
 
 /** Returns the error for a port that could not be bound, naming its process if possible. */
-export async function portInUse(
+export async function portInUseError(
   port: number,
   layout: PortLayout,
   cause: Error,
 ): Promise<UserError> {
   const role = listRoles(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
-  const owner = await describeHolder(port);
+  const owner = await describePortOwner(port);
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E031',

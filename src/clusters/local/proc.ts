@@ -58,7 +58,7 @@ export async function isStoppedByPs(pid: number): Promise<boolean> {
 }
 
 /** Call this only while the process is certainly running. */
-export function identify(pid: number): ProcessIdentity {
+export function identifyProcess(pid: number): ProcessIdentity {
   return { pid, startTicks: readStat(pid)?.startTicks };
 }
 

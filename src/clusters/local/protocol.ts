@@ -68,13 +68,13 @@ export type ResultOf<R extends Request> = R extends { readonly type: 'traffic' }
 
 export type SupervisorResult = LinkTraffic | number | boolean | null;
 
-export interface ToSupervisor {
+export interface SupervisorRequestMessage {
   readonly id: number;
   readonly request: Request;
 }
 
 /** A serialized error. `errno` and `port` are set for system errors. */
-export interface Failure {
+export interface SerializedError {
   readonly message: string;
   readonly errno?: string;
   readonly port?: number;
@@ -95,9 +95,9 @@ export type NodeEvent =
       readonly lastLines: readonly string[];
     };
 
-export type FromSupervisor =
+export type SupervisorMessage =
   /** The supervisor accepts requests and will clean up if the harness dies. */
   | { readonly type: 'ready' }
   | { readonly type: 'done'; readonly id: number; readonly result: SupervisorResult }
-  | { readonly type: 'failed'; readonly id: number; readonly failure: Failure }
+  | { readonly type: 'failed'; readonly id: number; readonly failure: SerializedError }
   | NodeEvent;

@@ -15,7 +15,7 @@ type SocksResponse =
   'useLogin' | 'noMethod' | 'loginAccepted' | 'loginRefused' | 'connected' | 'unreachable';
 
 /** The server's responses. */
-export const SOCKS: Readonly<Record<SocksResponse, Buffer>> = {
+export const SOCKS_RESPONSES: Readonly<Record<SocksResponse, Buffer>> = {
   useLogin: Buffer.from([VERSION, LOGIN_METHOD]),
   noMethod: Buffer.from([VERSION, 0xff]),
   loginAccepted: Buffer.from([LOGIN_VERSION, 0]),
@@ -25,12 +25,12 @@ export const SOCKS: Readonly<Record<SocksResponse, Buffer>> = {
   unreachable: Buffer.from([VERSION, 4, 0, IPV4, 0, 0, 0, 0, 0, 0]),
 };
 
-export function readSocksGreeting(from: Buffer): ParseResult<{ readonly knowsLogin: boolean }> {
+export function readSocksGreeting(from: Buffer): ParseResult<{ readonly supportsLogin: boolean }> {
   const [version, methods] = from;
   if (version !== undefined && version !== VERSION) return 'malformed';
   if (methods === undefined || from.length < 2 + methods) return undefined;
   const bytes = 2 + methods;
-  return { knowsLogin: from.subarray(2, bytes).includes(LOGIN_METHOD), bytes };
+  return { supportsLogin: from.subarray(2, bytes).includes(LOGIN_METHOD), bytes };
 }
 
 export function readSocksLogin(from: Buffer): ParseResult<{ readonly user: string }> {

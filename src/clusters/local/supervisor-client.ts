@@ -4,15 +4,15 @@ import { fileURLToPath } from 'node:url';
 import type { NodeId } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { identify, killAndWait, type ProcessIdentity } from './proc.ts';
+import { identifyProcess, killAndWait, type ProcessIdentity } from './proc.ts';
 import type {
-  Failure,
-  FromSupervisor,
+  SerializedError,
+  SupervisorMessage,
   NodeEvent,
   Request,
   SupervisorResult,
   ResultOf,
-  ToSupervisor,
+  SupervisorRequestMessage,
 } from './protocol.ts';
 import { withTimeLimit } from './time-limit.ts';
 
@@ -29,7 +29,7 @@ export class SupervisorFailure extends Error {
   readonly errno: string | undefined;
   readonly port: number | undefined;
 
-  constructor(failure: Failure) {
+  constructor(failure: SerializedError) {
     super(failure.message);
     this.errno = failure.errno;
     this.port = failure.port;
@@ -77,7 +77,7 @@ export class SupervisorClient implements AsyncDisposable {
     }
     this.#child.on('message', (message) => {
       // The supervisor is the same version of Gong, so its messages need no validation.
-      this.#receive(message as FromSupervisor);
+      this.#receive(message as SupervisorMessage);
     });
     this.#child.on('error', (error) => {
       // Without a pid there will be no `exit` event.
@@ -114,7 +114,7 @@ export class SupervisorClient implements AsyncDisposable {
   }
 
   /** True once disposal has started. */
-  get isEnding(): boolean {
+  get isShuttingDown(): boolean {
     return this.#isShuttingDown;
   }
 
@@ -133,7 +133,7 @@ export class SupervisorClient implements AsyncDisposable {
     const id = this.#nextId++;
     const waiting = Promise.withResolvers<SupervisorResult>();
     this.#waiting.set(id, waiting);
-    const message: ToSupervisor = { id, request };
+    const message: SupervisorRequestMessage = { id, request };
     this.#child.send(message, (error) => {
       if (error) waiting.reject(this.#supervisorError(error));
     });
@@ -182,7 +182,7 @@ export class SupervisorClient implements AsyncDisposable {
     }
   }
 
-  #receive(message: FromSupervisor): void {
+  #receive(message: SupervisorMessage): void {
     switch (message.type) {
       case 'ready':
         this.#ready.resolve();
@@ -194,7 +194,7 @@ export class SupervisorClient implements AsyncDisposable {
         this.#waiting.get(message.id)?.reject(new SupervisorFailure(message.failure));
         break;
       case 'spawned':
-        this.#running.set(message.node, identify(message.pid));
+        this.#running.set(message.node, identifyProcess(message.pid));
         this.#onNodeEvent(message);
         break;
       case 'exited':

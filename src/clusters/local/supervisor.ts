@@ -7,11 +7,11 @@ import { assertNever } from '../../lib/assert.ts';
 import { LinkTable } from './link-table.ts';
 import { NodeProcesses } from './node-processes.ts';
 import type {
-  Failure,
-  FromSupervisor,
+  SerializedError,
+  SupervisorMessage,
   Request,
   SupervisorResult,
-  ToSupervisor,
+  SupervisorRequestMessage,
 } from './protocol.ts';
 
 /** The time to wait for killed nodes before exiting anyway. */
@@ -23,7 +23,7 @@ const nodes = new NodeProcesses(send);
 const removeOnExit: readonly string[] = process.argv.slice(2);
 let isEnding = false;
 
-function send(message: FromSupervisor): void {
+function send(message: SupervisorMessage): void {
   // A send error means that the channel closed, which the `disconnect` handler deals with.
   if (process.connected) process.send?.(message, undefined, undefined, () => {});
 }
@@ -53,14 +53,14 @@ async function handle(request: Request): Promise<SupervisorResult> {
     case 'heal':
     case 'heal-all':
     case 'traffic':
-      return links.answer(request);
+      return links.handleRequest(request);
     default:
       return assertNever(request);
   }
 }
 
-async function respond({ id, request }: ToSupervisor): Promise<void> {
-  let message: FromSupervisor;
+async function respond({ id, request }: SupervisorRequestMessage): Promise<void> {
+  let message: SupervisorMessage;
   try {
     message = { type: 'done', id, result: await handle(request) };
   } catch (error) {
@@ -75,7 +75,7 @@ async function respond({ id, request }: ToSupervisor): Promise<void> {
   process.send?.(message, undefined, undefined, () => process.exit(0));
 }
 
-function toFailure(error: unknown): Failure {
+function toFailure(error: unknown): SerializedError {
   if (!(error instanceof Error)) return { message: String(error) };
   const { code, port } = error as NodeJS.ErrnoException & { port?: number };
   return {
@@ -91,7 +91,7 @@ async function shutDown(options: { harnessIsGone: boolean; exitCode: number }): 
   isEnding = true;
   nodes.killAllNow();
   try {
-    await nodes.waitUntilGone(EXIT_LIMIT_MS);
+    await nodes.waitForAllExits(EXIT_LIMIT_MS);
     if (options.harnessIsGone) {
       for (const directory of removeOnExit) await rm(directory, { recursive: true, force: true });
     }
@@ -110,7 +110,7 @@ process.on('uncaughtException', (error) => {
 });
 process.on('message', (message) => {
   // The harness is the same version of Gong, so its messages need no validation.
-  void respond(message as ToSupervisor);
+  void respond(message as SupervisorRequestMessage);
 });
 if (process.connected) {
   send({ type: 'ready' });

@@ -11,59 +11,60 @@ export interface Output {
 }
 
 /** Matches keys that depend on the result or the measurement, and are not fixed fields. */
-const BY_NAME = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
+const VARIABLE_KEY = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
 
 /** Matches elements of a model's example values. A new model may add a JSON type there. */
-const IN_EXAMPLE = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
+const EXAMPLE_ELEMENT = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
 
 /** Lists the types of every field. The elements of an array are one field: `failures[].key`. */
-export function fieldsOf(document: unknown): Fields {
+export function listFieldTypes(document: unknown): Fields {
   const types = new Map<string, Set<string>>();
-  const look = (value: unknown, place: string): void => {
+  const visit = (value: unknown, jsonPath: string): void => {
     const type = value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
-    if (place !== '' && !BY_NAME.test(place)) {
-      types.set(place, (types.get(place) ?? new Set()).add(type));
+    if (jsonPath !== '' && !VARIABLE_KEY.test(jsonPath)) {
+      types.set(jsonPath, (types.get(jsonPath) ?? new Set()).add(type));
     }
-    if (Array.isArray(value)) for (const one of value) look(one, `${place}[]`);
+    if (Array.isArray(value)) for (const one of value) visit(one, `${jsonPath}[]`);
     else if (typeof value === 'object' && value !== null) {
-      for (const [name, one] of Object.entries(value)) look(one, place ? `${place}.${name}` : name);
+      for (const [name, one] of Object.entries(value))
+        visit(one, jsonPath ? `${jsonPath}.${name}` : name);
     }
   };
-  look(document, '');
+  visit(document, '');
   return Object.fromEntries(
-    Array.from(types, ([place, found]) => [place, [...found].toSorted().join(' or ')]),
+    Array.from(types, ([jsonPath, found]) => [jsonPath, [...found].toSorted().join(' or ')]),
   );
 }
 
 /** Collects the strings, numbers and booleans of a document whose paths match `wanted`. */
-export function valuesOf(document: unknown, wanted: RegExp, place = ''): Values {
+export function collectValues(document: unknown, wanted: RegExp, jsonPath = ''): Values {
   if (
     typeof document === 'string' ||
     typeof document === 'number' ||
     typeof document === 'boolean'
   ) {
-    return wanted.test(place) ? { [place]: document } : {};
+    return wanted.test(jsonPath) ? { [jsonPath]: document } : {};
   }
   const pathOf = (key: string): string =>
-    Array.isArray(document) ? `${place}[${key}]` : place === '' ? key : `${place}.${key}`;
+    Array.isArray(document) ? `${jsonPath}[${key}]` : jsonPath === '' ? key : `${jsonPath}.${key}`;
   return Object.fromEntries(
     Object.entries(document ?? {}).flatMap(([key, one]) =>
-      Object.entries(valuesOf(one, wanted, pathOf(key))),
+      Object.entries(collectValues(one, wanted, pathOf(key))),
     ),
   );
 }
 
 /** Lists removed fields, changed types and changed values. Additions are compatible. */
-export function differences(before: Output, now: Output): readonly string[] {
+export function findIncompatibilities(before: Output, now: Output): readonly string[] {
   const fields = Object.entries(before.fields).flatMap(([field, types]) => {
     const known = types.split(' or ');
     const found = now.fields[field];
     if (found === undefined) return [`the field ${field} is missing`];
     const present = found.split(' or ');
-    const isKept = IN_EXAMPLE.test(field)
+    const isCompatible = EXAMPLE_ELEMENT.test(field)
       ? known.every((type) => present.includes(type))
       : types === 'null' || present.every((type) => known.includes(type));
-    return isKept ? [] : [`${field} was ${types}, and is ${found}`];
+    return isCompatible ? [] : [`${field} was ${types}, and is ${found}`];
   });
   const values = Object.entries(before.values)
     .filter(([name, value]) => now.values[name] !== value)

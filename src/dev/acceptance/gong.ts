@@ -4,29 +4,29 @@ import { rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { marked } from './processes.ts';
+import { createTaggedEnv } from './processes.ts';
 
 export const ROOT: string = path.resolve(import.meta.dirname, '../../..');
-export const DOOR: string = path.join(ROOT, 'src/cli/gong.mjs');
+export const GONG_PROGRAM: string = path.join(ROOT, 'src/cli/gong.mjs');
 
 /**
  * Limits a run that shares the machine with others. The rate is enough for every gate; a closed
  * loop would use all CPUs.
  */
-export const UNHURRIED: readonly string[] = ['--rate', '100/s'];
+export const LOW_RATE_FLAGS: readonly string[] = ['--rate', '100/s'];
 
-export interface Ended {
+export interface ProcessResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
   readonly seconds: number;
 }
 
-export interface Started {
+export interface StartedProcess {
   readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ProcessResult>;
   /** Returns the standard error of the process so far. */
-  readonly said: () => string;
+  readonly stderrSoFar: () => string;
 }
 
 export interface StartOptions {
@@ -37,30 +37,30 @@ export interface StartOptions {
 }
 
 /** Starts a program. All of its processes carry `id` in their environment. */
-export function start(args: readonly string[], options: StartOptions): Started {
+export function startProcess(args: readonly string[], options: StartOptions): StartedProcess {
   const began = performance.now();
   const child = spawn(options.command ?? process.execPath, args, {
     cwd: options.cwd ?? ROOT,
-    env: { ...marked(options.id), ...options.env },
+    env: { ...createTaggedEnv(options.id), ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let stdout = '';
   let stderr = '';
   child.stdout?.on('data', (chunk) => (stdout += String(chunk)));
   child.stderr?.on('data', (chunk) => (stderr += String(chunk)));
-  const ended = once(child, 'close').then((): Ended => {
+  const ended = once(child, 'close').then((): ProcessResult => {
     return { code: child.exitCode, stdout, stderr, seconds: (performance.now() - began) / 1000 };
   });
-  return { child, ended, said: () => stderr };
+  return { child, ended, stderrSoFar: () => stderr };
 }
 
 /** Runs `gong` and waits for its exit. */
-export async function gong(args: readonly string[], options: StartOptions): Promise<Ended> {
-  return start([DOOR, ...args], options).ended;
+export async function gong(args: readonly string[], options: StartOptions): Promise<ProcessResult> {
+  return startProcess([GONG_PROGRAM, ...args], options).ended;
 }
 
 /** Extracts the messages of the failed gates from a JSON result, which is too long to print. */
-export function gatesIn(json: string): string {
+export function formatGateFailures(json: string): string {
   if (json === '') return '';
   const { gateFailures = [] }: { gateFailures?: readonly { sentence: string }[] } =
     JSON.parse(json);
@@ -68,7 +68,7 @@ export function gatesIn(json: string): string {
 }
 
 /** Returns PATH without the project's own programs, as a fresh shell has it. */
-export function machinePath(): string {
+export function systemPath(): string {
   const parts = (process.env['PATH'] ?? '').split(path.delimiter);
   return parts.filter((part) => !part.includes('node_modules')).join(path.delimiter);
 }
@@ -77,8 +77,8 @@ export function machinePath(): string {
  * Finds the system's Node if it is too old for Gong's sources, so that `gong.mjs` must switch to
  * the pinned runtime.
  */
-export function oldNode(): string | undefined {
-  for (const folder of machinePath().split(path.delimiter)) {
+export function findOldNode(): string | undefined {
+  for (const folder of systemPath().split(path.delimiter)) {
     const candidate = path.join(folder, 'node');
     const { status, stdout } = spawnSync(candidate, ['--version'], { encoding: 'utf8' });
     if (status === 0) return Number(/^v(\d+)/.exec(stdout)?.[1]) < 26 ? candidate : undefined;
@@ -92,7 +92,7 @@ process.on('exit', () => {
 });
 
 /** Creates a directory that is removed on disposal, or when this process exits. */
-export async function temporary(): Promise<{ readonly path: string } & AsyncDisposable> {
+export async function createTempDirectory(): Promise<{ readonly path: string } & AsyncDisposable> {
   const directory = await mkdtemp(path.join(tmpdir(), 'gong-acceptance-'));
   temporaries.add(directory);
   return {

@@ -4,7 +4,7 @@ import { mkdtempDisposableSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { processesOf, until } from './processes.ts';
+import { listTaggedProcesses, waitUntil } from './processes.ts';
 
 test.each([
   ['SIGINT', 130],
@@ -21,13 +21,15 @@ test.each([
     const ended = once(child, 'exit');
     const id = `membership-${child.pid}`;
     // A signal to the runner alone does not reach the nodes, so the runner must stop them.
-    await until('nodes', 60_000, () => {
-      return processesOf(id).filter(({ command }) => command.includes('--data-dir')).length >= 3;
+    await waitUntil('nodes', 60_000, () => {
+      return (
+        listTaggedProcesses(id).filter(({ command }) => command.includes('--data-dir')).length >= 3
+      );
     });
     expect(readdirSync(here.path)).not.toEqual([]);
     child.kill(by);
     expect(await ended).toEqual([code, null]);
-    expect(processesOf(id)).toEqual([]);
+    expect(listTaggedProcesses(id)).toEqual([]);
     expect(readdirSync(here.path)).toEqual([]);
   },
 );

@@ -1,7 +1,7 @@
 // Runs end-to-end scenarios as a user would: npm run acceptance -- NAME…|all|nightly-only [--short]
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { endAll, nothingLeft, signalAll } from './processes.ts';
+import { stopTaggedProcesses, assertNoProcessLeft, signalTaggedProcesses } from './processes.ts';
 import type { Scenario } from './scenario.ts';
 import { assertion } from './scenarios/assertion.ts';
 import { badInputs } from './scenarios/bad-inputs.ts';
@@ -12,7 +12,7 @@ import { broughtHistories } from './scenarios/brought-histories.ts';
 import { budgets } from './scenarios/budgets.ts';
 import { readers } from './scenarios/readers.ts';
 import { checkerAlone } from './scenarios/checker-alone.ts';
-import { checkerLadder } from './scenarios/checker-ladder.ts';
+import { checkerMatrix } from './scenarios/checker-matrix.ts';
 import { compare } from './scenarios/compare.ts';
 import { corpus } from './scenarios/corpus.ts';
 import { counterexamples } from './scenarios/counterexamples.ts';
@@ -30,8 +30,8 @@ import { histories } from './scenarios/histories.ts';
 import { harnessKilled } from './scenarios/harness-killed.ts';
 import { isolation } from './scenarios/isolation.ts';
 import { longRun } from './scenarios/long-run.ts';
-import { blindNight } from './scenarios/blind-night.ts';
-import { nightShards } from './scenarios/night-shards.ts';
+import { blindNightly } from './scenarios/blind-nightly.ts';
+import { nightlyShards } from './scenarios/nightly-shards.ts';
 import { nightly } from './scenarios/nightly.ts';
 import { mainJob } from './scenarios/main-job.ts';
 import { membership } from './scenarios/membership.ts';
@@ -67,7 +67,7 @@ import { sweep } from './scenarios/sweep.ts';
 import { systems, systemsDocker } from './scenarios/systems.ts';
 import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
-import { InOrder, sideBySide } from './side-by-side.ts';
+import { OrderedOutput, runConcurrently } from './concurrency.ts';
 
 /** Quiet scenarios run in pairs, so light and heavy ones alternate. */
 const SCENARIOS: readonly Scenario[] = [
@@ -81,15 +81,15 @@ const SCENARIOS: readonly Scenario[] = [
   stopOnViolation,
   longRun,
   nightly,
-  nightShards,
-  blindNight,
+  nightlyShards,
+  blindNightly,
   falseGreens,
   corpus,
   transactions,
   counterexamples,
   undecided,
   checkerAlone,
-  checkerLadder,
+  checkerMatrix,
   harnessKilled,
   docker,
   dockerKilled,
@@ -142,7 +142,7 @@ const { values, positionals } = parseArgs({
   options: { short: { type: 'boolean', default: false } },
   allowPositionals: true,
 });
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const isAll = positionals.length === 0 || positionals.includes('all');
 const chosen = SCENARIOS.filter(
   ({ name, nightlyOnly }) =>
@@ -154,7 +154,7 @@ const chosen = SCENARIOS.filter(
 const names = ['all', 'nightly-only', ...SCENARIOS.map(({ name }) => name)];
 const unknown = positionals.filter((name) => !names.includes(name));
 if (unknown.length > 0) {
-  say(`unknown scenario ${unknown.join(', ')}; available: ${names.join(', ')}`);
+  print(`unknown scenario ${unknown.join(', ')}; available: ${names.join(', ')}`);
   process.exit(64);
 }
 
@@ -169,7 +169,7 @@ const groups: readonly (readonly [atOnce: number, scenarios: readonly Scenario[]
     ]
   : [[1, chosen]];
 const order = groups.flatMap(([, scenarios]) => scenarios);
-const lines = new InOrder(say);
+const lines = new OrderedOutput(print);
 let failed = 0;
 /** The process tags of the scenarios that are running. */
 const running = new Set<string>();
@@ -184,38 +184,40 @@ for (const [signal, code] of [
   // Not `once`: a library that removes lock files on exit ends the process at once if no listener
   // is left.
   process.on(signal, () => {
-    interrupted ??= Promise.all(Array.from(running, endAll)).then(() => process.exit(code));
+    interrupted ??= Promise.all(Array.from(running, stopTaggedProcesses)).then(() =>
+      process.exit(code),
+    );
   });
 }
 
-async function keep(scenario: Scenario): Promise<void> {
+async function runScenario(scenario: Scenario): Promise<void> {
   if (interrupted !== undefined) return interrupted;
   const { name, promise, run } = scenario;
   const at = order.indexOf(scenario);
   const id = `${name}-${process.pid}`;
-  lines.say(at, `\n${name}${values.short ? ' (short)' : ''}: ${promise}`);
+  lines.write(at, `\n${name}${values.short ? ' (short)' : ''}: ${promise}`);
   const began = performance.now();
   running.add(id);
   try {
-    await run({ isShort: values.short, id, say: (line) => lines.say(at, `  ${line}`) });
-    await nothingLeft(id);
+    await run({ isShort: values.short, id, log: (line) => lines.write(at, `  ${line}`) });
+    await assertNoProcessLeft(id);
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
-    lines.say(at, `  passed in ${seconds} s; no process left running`);
+    lines.write(at, `  passed in ${seconds} s; no process left running`);
   } catch (error) {
     // The interruption stopped the scenario's processes, so the error is no failure.
     if (interrupted !== undefined) return interrupted;
     failed += 1;
-    signalAll(id, 'SIGKILL');
+    signalTaggedProcesses(id, 'SIGKILL');
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    lines.say(at, `  FAILED: ${text}`);
+    lines.write(at, `  FAILED: ${text}`);
   }
   running.delete(id);
   lines.end(at);
 }
 
-for (const [atOnce, scenarios] of groups) await sideBySide(scenarios, atOnce, keep);
+for (const [atOnce, scenarios] of groups) await runConcurrently(scenarios, atOnce, runScenario);
 for (const { name, nightlyOnly } of isAll ? SCENARIOS : []) {
-  if (values.short && nightlyOnly !== undefined) say(`${name} runs only nightly: ${nightlyOnly}`);
+  if (values.short && nightlyOnly !== undefined) print(`${name} runs only nightly: ${nightlyOnly}`);
 }
-say(`\nacceptance: ${order.length - failed} passed, ${failed} failed`);
+print(`\nacceptance: ${order.length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

@@ -1,6 +1,6 @@
 // Runs gong with an error in one stage of the run: node planted-error.ts STAGE run --duration …
 import { EXIT } from '../../lib/exit-codes.ts';
-import { flushed } from '../../cli/flush.ts';
+import { flushOutput } from '../../cli/flush.ts';
 import { runProgram } from '../../cli/program.ts';
 
 const [stage = '', ...argv] = process.argv.slice(2);
@@ -10,5 +10,5 @@ const code = await runProgram(argv, {
     if (entered === stage) throw new Error(`planted in ${stage}`);
   },
 });
-await flushed();
+await flushOutput();
 process.exit(code);

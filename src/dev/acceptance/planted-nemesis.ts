@@ -2,15 +2,15 @@
 import type { Cluster } from '../../contracts/cluster.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../../contracts/nemesis.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { flushed } from '../../cli/flush.ts';
+import { flushOutput } from '../../cli/flush.ts';
 import { runProgram } from '../../cli/program.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 
-const [deceit = '', ...argv] = process.argv.slice(2);
+const [defect = '', ...argv] = process.argv.slice(2);
 process.on('uncaughtException', () => process.exit(EXIT.bug));
 
 const nothing = { [Symbol.asyncDispose]: async () => undefined };
-const later = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function stopAll(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.processes?.pause(node);
@@ -21,7 +21,7 @@ async function continueAll(cluster: Cluster): Promise<void> {
 }
 
 /** Injects the real fault, and calls `act` after the fault has healed. */
-function afterwards(own: Nemesis, act: (cluster: Cluster) => Promise<void>): Nemesis['inject'] {
+function injectThenAct(own: Nemesis, act: (cluster: Cluster) => Promise<void>): Nemesis['inject'] {
   return async (cluster, ...what) => {
     const injected = await own.inject(cluster, ...what);
     return {
@@ -41,7 +41,7 @@ function withShapes(
 }
 
 /** Isolates a follower, but reports it as the leader. */
-const misled =
+const mistakeFollowerForLeader =
   (shape: NemesisShape): NemesisShape['resolve'] =>
   (view, random): ResolvedFault | undefined => {
     const follower = view.nodes.find((node) => node !== view.leader);
@@ -50,10 +50,10 @@ const misled =
       : shape.resolve({ ...view, leader: follower }, random);
   };
 
-const DECEITS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
+const DEFECTS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
   'does-nothing': (own) => ({ ...own, inject: async () => nothing }),
   'finds-nobody': (own) => withShapes(own, () => () => undefined),
-  'hits-a-follower': (own) => withShapes(own, misled),
+  'hits-a-follower': (own) => withShapes(own, mistakeFollowerForLeader),
   'heals-nothing': (own) => ({
     ...own,
     async inject(...what) {
@@ -71,24 +71,24 @@ const DECEITS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
   }),
   'stops-everybody-afterwards': (own) => ({
     ...own,
-    inject: afterwards(own, async (cluster) => {
+    inject: injectThenAct(own, async (cluster) => {
       await stopAll(cluster);
-      await later(2_500);
+      await sleep(2_500);
       await continueAll(cluster);
     }),
   }),
   'stops-everybody-later': (own) => ({
     ...own,
-    inject: afterwards(own, async (cluster) => {
-      await later(2_000);
+    inject: injectThenAct(own, async (cluster) => {
+      await sleep(2_000);
       await stopAll(cluster);
     }),
   }),
 };
 
-const deceive = DECEITS[deceit];
-if (deceive === undefined) throw new Error(`unknown nemesis defect ${deceit}`);
-const planted = new Map([...nemeses].map(([kind, own]) => [kind, deceive(own)]));
+const plantDefect = DEFECTS[defect];
+if (plantDefect === undefined) throw new Error(`unknown nemesis defect ${defect}`);
+const planted = new Map([...nemeses].map(([kind, own]) => [kind, plantDefect(own)]));
 const code = await runProgram(argv, { nemeses: planted });
-await flushed();
+await flushOutput();
 process.exit(code);

@@ -5,13 +5,13 @@ type Value = Invocation['value'];
 
 const LATENCY_MS = 5;
 const WAIT_MS_MAX = 500;
-const later = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const data = new Map<string, Value>();
 
 /** A defective response, or undefined for the correct one. */
-type Twisted = Answer | undefined | Promise<Answer | undefined>;
+type DefectiveResponse = Answer | undefined | Promise<Answer | undefined>;
 
-const DECEITS: Readonly<Record<string, (operation: Invocation) => Twisted>> = {
+const DEFECTS: Readonly<Record<string, (operation: Invocation) => DefectiveResponse>> = {
   /** The store is correct; the scenario supplies a workload that proves little. */
   sound: () => undefined,
   'no-cas': ({ f }) => (f === 'cas' ? { type: 'fail', error: 'not today' } : undefined),
@@ -24,7 +24,7 @@ const DECEITS: Readonly<Record<string, (operation: Invocation) => Twisted>> = {
     const [from] = Array.isArray(value) ? value : [];
     for (let waitedMs = 0; data.get(key) === from; waitedMs += LATENCY_MS) {
       if (waitedMs > WAIT_MS_MAX) return { type: 'fail', error: 'nobody writes' };
-      await later(LATENCY_MS);
+      await sleep(LATENCY_MS);
     }
     return undefined;
   },
@@ -45,15 +45,15 @@ function serve({ f, key = '', value }: Invocation): Answer {
 
 export const target: TargetDefinition = {
   functions: ['read', 'write', 'cas'],
-  readModes: Object.keys(DECEITS),
+  readModes: Object.keys(DEFECTS),
   promises: () => ({ consistency: 'linearizable' }),
   probe: async () => ({}),
   connect: (_url, { readMode }) => ({
     async invoke(operation) {
-      await later(LATENCY_MS);
-      const twisted = DECEITS[readMode]?.(operation);
+      await sleep(LATENCY_MS);
+      const defective = DEFECTS[readMode]?.(operation);
       // Without an `await`, the operation is atomic.
-      return (twisted instanceof Promise ? await twisted : twisted) ?? serve(operation);
+      return (defective instanceof Promise ? await defective : defective) ?? serve(operation);
     },
   }),
 };

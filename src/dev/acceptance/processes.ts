@@ -1,21 +1,21 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** The environment variable that tags every process of a scenario, including its children. */
-const MARK = 'GONG_ACCEPTANCE';
+const TAG_VARIABLE = 'GONG_ACCEPTANCE';
 
-export function marked(id: string): NodeJS.ProcessEnv {
-  return { ...process.env, [MARK]: id };
+export function createTaggedEnv(id: string): NodeJS.ProcessEnv {
+  return { ...process.env, [TAG_VARIABLE]: id };
 }
 
-export interface Left {
+export interface ProcessInfo {
   readonly pid: number;
   readonly command: string;
 }
 
 /** Lists the running processes with this tag, except the current process. */
-export function processesOf(id: string): readonly Left[] {
-  return processesWhere((pid) =>
-    readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').includes(`${MARK}=${id}`),
+export function listTaggedProcesses(id: string): readonly ProcessInfo[] {
+  return listProcesses((pid) =>
+    readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').includes(`${TAG_VARIABLE}=${id}`),
   );
 }
 
@@ -23,16 +23,16 @@ export function processesOf(id: string): readonly Left[] {
  * Lists processes by working directory. Redis and PostgreSQL overwrite their environment with a
  * process title.
  */
-export function processesIn(folder: string): readonly Left[] {
-  return processesWhere((pid) => readlinkSync(`/proc/${pid}/cwd`).startsWith(folder));
+export function listProcessesInFolder(folder: string): readonly ProcessInfo[] {
+  return listProcesses((pid) => readlinkSync(`/proc/${pid}/cwd`).startsWith(folder));
 }
 
-function processesWhere(isMeant: (pid: string) => boolean): readonly Left[] {
-  const found: Left[] = [];
+function listProcesses(matches: (pid: string) => boolean): readonly ProcessInfo[] {
+  const found: ProcessInfo[] = [];
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
     try {
-      if (!isMeant(name)) continue;
+      if (!matches(name)) continue;
       // A zombie has an empty command line.
       const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
       if (command !== '') found.push({ pid: Number(name), command });
@@ -44,7 +44,7 @@ function processesWhere(isMeant: (pid: string) => boolean): readonly Left[] {
 }
 
 /** Polls `isDone` every 50 ms, and throws after `limitMs`. */
-export async function until(
+export async function waitUntil(
   what: string,
   limitMs: number,
   isDone: () => boolean | Promise<boolean>,
@@ -57,8 +57,8 @@ export async function until(
   }
 }
 
-export function signalAll(id: string, signal: NodeJS.Signals): void {
-  for (const { pid } of processesOf(id)) {
+export function signalTaggedProcesses(id: string, signal: NodeJS.Signals): void {
+  for (const { pid } of listTaggedProcesses(id)) {
     try {
       process.kill(pid, signal);
     } catch {
@@ -73,19 +73,21 @@ const INTERRUPTED_MS = 30_000;
 /**
  * Stops every process with this tag: first with SIGINT, so that it cleans up, then with SIGKILL.
  */
-export async function endAll(id: string): Promise<void> {
-  signalAll(id, 'SIGINT');
-  await until('processes to end', INTERRUPTED_MS, () => processesOf(id).length === 0).catch(() =>
-    signalAll(id, 'SIGKILL'),
-  );
+export async function stopTaggedProcesses(id: string): Promise<void> {
+  signalTaggedProcesses(id, 'SIGINT');
+  await waitUntil(
+    'processes to end',
+    INTERRUPTED_MS,
+    () => listTaggedProcesses(id).length === 0,
+  ).catch(() => signalTaggedProcesses(id, 'SIGKILL'));
 }
 
 /** Throws if a process with this tag is still running after `limitMs`. */
-export async function nothingLeft(id: string, limitMs: number = 30_000): Promise<void> {
+export async function assertNoProcessLeft(id: string, limitMs: number = 30_000): Promise<void> {
   try {
-    await until('every process to end', limitMs, () => processesOf(id).length === 0);
+    await waitUntil('every process to end', limitMs, () => listTaggedProcesses(id).length === 0);
   } catch (cause) {
-    const left = processesOf(id).map(({ pid, command }) => `${pid} ${command}`);
+    const left = listTaggedProcesses(id).map(({ pid, command }) => `${pid} ${command}`);
     throw new Error(`processes left running: ${left.join('; ')}`, { cause });
   }
 }

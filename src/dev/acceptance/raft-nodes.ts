@@ -5,7 +5,7 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { HttpClient } from '../../targets/kit.ts';
 import type { Nodes } from '../nodes.ts';
-import { until } from './processes.ts';
+import { waitUntil } from './processes.ts';
 
 /** The fields of a reference node's `/status` that scenarios read. */
 export interface RaftStatus {
@@ -22,7 +22,7 @@ export interface RaftStatus {
 /** Polls `/status` until the node responds and has applied the entry at `index`. */
 export async function readStatus(nodes: Nodes, node: NodeId, index = 0): Promise<RaftStatus> {
   let status: RaftStatus | undefined;
-  await until(`${node} to apply entry ${index}`, 120_000, async () => {
+  await waitUntil(`${node} to apply entry ${index}`, 120_000, async () => {
     status = await fetch(`${nodes.cluster.url(node)}/status`, { signal: AbortSignal.timeout(2000) })
       .then((response) => response.json() as Promise<RaftStatus>)
       .catch(() => undefined);

@@ -5,7 +5,7 @@ export interface RecordedCase {
   readonly command: string;
   readonly exit: number;
   /** `expected` must match the output, and `omits` must not. */
-  readonly says?: RegExp;
+  readonly expected?: RegExp;
   readonly omits?: RegExp;
   /** The files of the same case in the shared collection. */
   readonly shared: readonly string[];
@@ -28,7 +28,7 @@ function edn(...events: readonly string[]): { readonly 'history.edn': string } {
  */
 function serial(...transactions: readonly string[]): readonly string[] {
   return transactions.flatMap((steps, i) => [
-    `${i} invoke txn ${asked(steps)}`,
+    `${i} invoke txn ${withNilReads(steps)}`,
     `${i} ok txn ${steps}`,
   ]);
 }
@@ -39,7 +39,7 @@ function concurrent(...transactions: readonly string[]): readonly string[] {
   return [0, 1].flatMap((half) => events.filter((_, i) => i % 2 === half));
 }
 
-function asked(steps: string): string {
+function withNilReads(steps: string): string {
   return steps.replaceAll(/\[:r (\S+) (?:\[[^\]]*\]|[^\]]+)\]/g, '[:r $1 nil]');
 }
 
@@ -59,7 +59,10 @@ function csv(...rows: readonly string[]): { readonly 'history.csv': string } {
   return { 'history.csv': `${rows.join('\n')}\n` };
 }
 
-function mapped(entries: readonly object[], mapping: object): Readonly<Record<string, string>> {
+function withMapping(
+  entries: readonly object[],
+  mapping: object,
+): Readonly<Record<string, string>> {
   return { 'history.jsonl': jsonl(...entries), 'mapping.json': JSON.stringify(mapping) };
 }
 
@@ -83,7 +86,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'writes of two transactions alternate on one register',
     command: 'check FILE --isolation read-uncommitted',
     exit: 1,
-    says: /G0/,
+    expected: /G0/,
     shared: ['recorded/writes-to-a-register-alternate.edn'],
     own: edn(...concurrent('[[:w 4 10] [:r 4 20] [:w 4 30]]', '[[:r 4 10] [:w 4 20]]')),
   },
@@ -106,7 +109,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --mapping FILE2',
     exit: 0,
     shared: ['recorded/value-inside-input-VALID.json', 'recorded/value-inside-input.mapping.json'],
-    own: mapped(
+    own: withMapping(
       [
         { client: 1, op: 'write', n: 3, input: 'keyboard', output: 'log', start: 1, end: 2 },
         { client: 2, op: 'read', n: 3, input: 'mouse', output: 'log', start: 3, end: 4 },
@@ -127,7 +130,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'keys are empty by default, and a note names --initial',
     command: 'check FILE --isolation snapshot-isolation',
     exit: 1,
-    says: /--initial 1?0/,
+    expected: /--initial 1?0/,
     shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
     own: FROM_TEN,
   },
@@ -136,7 +139,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation snapshot-isolation --initial 10',
     sharedCommand: 'check FILE --isolation snapshot-isolation --initial 0',
     exit: 0,
-    says: /write skew/,
+    expected: /write skew/,
     shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
     own: FROM_TEN,
   },
@@ -179,7 +182,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a level without real time needs no invocations',
     command: 'check FILE --isolation serializable',
     exit: 1,
-    says: /G1c/,
+    expected: /G1c/,
     shared: ['recorded/only-ends-of-transactions.edn'],
     own: edn('0 ok txn [[:w :a 1] [:r :b 2]]', '1 ok txn [[:w :b 2] [:r :a 1]]'),
   },
@@ -187,7 +190,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'logs of transactions can be merged',
     command: 'check FILE FILE2 --merge',
     exit: 0,
-    says: /ISOLATION KEPT/,
+    expected: /ISOLATION KEPT/,
     shared: ['recorded/appends-of-client-1.jsonl', 'recorded/appends-of-client-2.jsonl'],
     own: {
       'late.jsonl': jsonl(...txn({ process: 0, time: 8 }, APPEND, { time: 9 })),
@@ -202,7 +205,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       'recorded/functions-as-numbers-VALID.json',
       'recorded/functions-as-numbers.mapping.json',
     ],
-    own: mapped(
+    own: withMapping(
       [
         { client: 1, op: -1, value: 3, start: 1, end: 2 },
         { client: 1, op: 1, value: 3, start: 3, end: 4 },
@@ -218,7 +221,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       'recorded/absent-value-left-out-VALID.json',
       'recorded/absent-value-left-out.mapping.json',
     ],
-    own: mapped(
+    own: withMapping(
       [
         { client: 1, op: 'read', body: {}, start: 1, end: 2 },
         { client: 1, op: 'write', value: 3, start: 3, end: 4 },
@@ -258,7 +261,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       claim: `${flag} is understood, and a numeric key is called a key`,
       command: `check FILE ${flag}`,
       exit: 1,
-      says: /key \d/,
+      expected: /key \d/,
       shared: ['recorded/keys-that-are-numbers.edn'],
       own: SKEW,
     }),
@@ -295,7 +298,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --mapping FILE2',
     exit: 0,
     shared: ['recorded/porcupine-fields-VALID.jsonl', 'recorded/porcupine-fields.mapping.json'],
-    own: mapped(
+    own: withMapping(
       [
         { ClientId: 0, Input: { Do: 'enqueue', N: 4 }, Call: 1, Output: {}, Return: 2 },
         { ClientId: 1, Input: { Do: 'dequeue' }, Call: 3, Output: { N: 4 }, Return: 4 },
@@ -316,7 +319,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a history without a completed operation has the verdict unknown',
     command: 'check FILE --json',
     exit: 5,
-    says: /^(?=.*"valid":"unknown")(?=.*its 2 operations)/s,
+    expected: /^(?=.*"valid":"unknown")(?=.*its 2 operations)/s,
     shared: ['recorded/nothing-completed.edn'],
     own: edn(
       '0 invoke txn [[:append 1 1]]',
@@ -328,7 +331,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'the explanation names the key whose appends have no order',
     command: 'check FILE --isolation snapshot-isolation',
     exit: 1,
-    says: /no-append-order[^]*\b(?:rope|both)\b[^]*\bT1\b/,
+    expected: /no-append-order[^]*\b(?:rope|both)\b[^]*\bT1\b/,
     shared: ['recorded/unread-appends-without-order.edn'],
     own: edn(
       ...concurrent(
@@ -341,7 +344,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a note names --values text',
     command: 'check FILE',
     exit: 1,
-    says: /--values text/,
+    expected: /--values text/,
     shared: ['recorded/elements-come-back-as-text.edn'],
     own: edn(...serial('[[:w :a "5"]]', '[[:r :a 5]]')),
   },
@@ -362,7 +365,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'an alias of process names the session',
     command: 'check FILE --isolation strong-session-serializable',
     exit: 1,
-    says: /G-single-process/,
+    expected: /G-single-process/,
     shared: ['isolation/alias-client.jsonl'],
     own: {
       'history.jsonl': jsonl(
@@ -406,7 +409,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'white space in a composite key does not matter',
     command: 'check FILE',
     exit: 1,
-    says: /G-single-realtime/,
+    expected: /G-single-realtime/,
     shared: ['isolation/composite-key-blanks.jsonl'],
     own: edn(
       '0 invoke txn [[:append [:t 1] 1]]',
@@ -477,7 +480,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'two transactions overwrite each other on registers',
     command: 'check FILE --isolation read-uncommitted',
     exit: 1,
-    says: /G0/,
+    expected: /G0/,
     shared: ['isolation/g0-registers.jsonl'],
     own: edn(...concurrent('[[:w 1 10] [:r 2 21] [:w 2 11]]', '[[:w 2 21] [:r 1 10] [:w 1 20]]')),
   },
@@ -485,7 +488,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a client misses its own compare-and-set',
     command: 'stale FILE',
     exit: 0,
-    says: /read your writes: BROKEN/,
+    expected: /read your writes: BROKEN/,
     shared: ['isolation/stale-own-cas.jsonl'],
     own: csv(REGISTER_ROWS, 'a,ok,write,x,5,1,6', 'b,ok,cas,x,"[5,6]",2,7', 'b,ok,read,x,5,7,9'),
   },
@@ -493,7 +496,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a client reads a value again after a different one',
     command: 'stale FILE --time-unit ms',
     exit: 0,
-    says: /monotonic reads: BROKEN/,
+    expected: /monotonic reads: BROKEN/,
     shared: ['isolation/stale-back-and-forth.csv'],
     own: csv(
       REGISTER_ROWS,
@@ -522,7 +525,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'Δ may be longer than 2^53 ns',
     command: 'stale FILE',
     exit: 0,
-    says: /Δ = /,
+    expected: /Δ = /,
     shared: ['isolation/stale-half-a-year.csv'],
     own: csv(
       'process,f,value,start_s,end_s',

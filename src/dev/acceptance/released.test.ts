@@ -4,24 +4,24 @@ import { describe, expect, test, vi } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { judgeFile } from '../../analysis/judge/index.ts';
 import { listRuns, readRunRecord } from '../../report/index.ts';
-import { differences, fieldsOf, valuesOf } from './documents.ts';
+import { findIncompatibilities, listFieldTypes, collectValues } from './documents.ts';
 import { ROOT } from './gong.ts';
-import { kitDirectories, readKitJson } from './released/kit.ts';
-import { commandsOf, ENTRY_POINTS, type Surface, surfaceOf } from './surface.ts';
+import { listKitDirectories, readKitJson } from './released/kit.ts';
+import { loadCommands, ENTRY_POINTS, type PublicSurface, readSurface } from './surface.ts';
 
 // The timeout is generous because the machine may be busy.
 vi.setConfig({ testTimeout: 120_000 });
 
-const KITS = kitDirectories().map((directory) => [path.basename(directory), directory]);
+const KITS = listKitDirectories().map((directory) => [path.basename(directory), directory]);
 
 /** Every flag that takes a value accepts this one, including `--set`. */
 const SOME_VALUE = 'a=b';
 
 describe.each(KITS)('compatibility with release %s', (_, directory) => {
-  const surface = readKitJson(directory, 'surface.json') as Surface;
+  const surface = readKitJson(directory, 'surface.json') as PublicSurface;
 
   test('every export of the release still exists', async () => {
-    const { exports } = await surfaceOf(ROOT);
+    const { exports } = await readSurface(ROOT);
     for (const [entryPoint, names] of Object.entries(surface.exports)) {
       expect(names.length).toBeGreaterThan(0);
       expect(exports[entryPoint], entryPoint).toEqual(expect.arrayContaining([...names]));
@@ -29,7 +29,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
   });
 
   test('every command, flag, model, workload and nemesis of the release is still accepted', async () => {
-    const commands = await commandsOf(ROOT);
+    const commands = await loadCommands(ROOT);
     const refused: string[] = [];
     for (const [name, flags] of Object.entries(surface.commands)) {
       const command = commands.get(name);
@@ -47,7 +47,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
       }
     }
     expect(refused).toEqual([]);
-    const { words } = await surfaceOf(ROOT);
+    const { words } = await readSurface(ROOT);
     for (const [kind, names] of Object.entries(surface.words)) {
       expect(words[kind], kind).toEqual(expect.arrayContaining([...names]));
     }
@@ -91,7 +91,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
 });
 
 test('the compatibility check notices an unknown flag', async () => {
-  const run = (await commandsOf(ROOT)).get('run');
+  const run = (await loadCommands(ROOT)).get('run');
   expect(run?.parseOptions(['--worklaod', 'x']).unknown).toEqual(['--worklaod', 'x']);
 });
 
@@ -102,14 +102,14 @@ test('every export of the package is an entry point that the kits record', () =>
 
 test('the comparison of JSON documents reports removed fields, changed types and changed values, but not new fields', () => {
   const of = (document: unknown) => ({
-    fields: fieldsOf(document),
-    values: valuesOf(document, /^runs\[0\]\.exit$/),
+    fields: listFieldTypes(document),
+    values: collectValues(document, /^runs\[0\]\.exit$/),
   });
   const before = of({ runs: [{ exit: 1, seed: null }, { exit: null }], total: 1 });
-  expect(differences(before, of({ runs: [{ exit: 1, seed: '7', more: 1 }], total: 2 }))).toEqual(
-    [],
-  );
-  expect(differences(before, of({ runs: [{ exit: '1', seed: null }] }))).toEqual([
+  expect(
+    findIncompatibilities(before, of({ runs: [{ exit: 1, seed: '7', more: 1 }], total: 2 })),
+  ).toEqual([]);
+  expect(findIncompatibilities(before, of({ runs: [{ exit: '1', seed: null }] }))).toEqual([
     'runs[].exit was null or number, and is string',
     'the field total is missing',
     'runs[0].exit was 1, and is "1"',

@@ -16,7 +16,7 @@ export interface CaseRun {
  *
  * @param hasShared - whether to add a command line for each input of the shared collection
  */
-export function runsOf(
+export function prepareCaseRuns(
   cases: readonly RecordedCase[],
   directory: string,
   hasShared: boolean,
@@ -31,14 +31,14 @@ export function runsOf(
     });
     const theirs = shared.map((file) => path.join(CASES, '..', file));
     return [
-      { recorded, label: 'own input', files: own, args: argsOf(command, own) },
+      { recorded, label: 'own input', files: own, args: buildArgs(command, own) },
       ...(hasShared
         ? [
             {
               recorded,
               label: shared.join(' '),
               files: theirs,
-              args: argsOf(sharedCommand, theirs),
+              args: buildArgs(sharedCommand, theirs),
             },
           ]
         : []),
@@ -46,14 +46,17 @@ export function runsOf(
   });
 }
 
-function argsOf(command: string, [first = '', second = '']: readonly string[]): readonly string[] {
+function buildArgs(
+  command: string,
+  [first = '', second = '']: readonly string[],
+): readonly string[] {
   return command
     .split(' ')
     .map((word) => (word === 'FILE' ? first : word === 'FILE2' ? second : word));
 }
 
 /** Checks the exit code and the output. File names are removed first, so that they cannot match. */
-export function isAsRecorded(
+export function hasExpectedResult(
   { recorded, files }: CaseRun,
   code: number | null,
   output: string,
@@ -61,7 +64,7 @@ export function isAsRecorded(
   const text = files.reduce((rest, file) => rest.replaceAll(file, ''), output);
   return (
     code === recorded.exit &&
-    recorded.says?.test(text) !== false &&
+    recorded.expected?.test(text) !== false &&
     recorded.omits?.test(text) !== true
   );
 }

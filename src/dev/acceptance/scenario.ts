@@ -4,7 +4,7 @@ export interface ScenarioContext {
   /** The tag of every process that the scenario starts. */
   readonly id: string;
   /** Logs one observation. */
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 export interface Scenario {

@@ -12,7 +12,7 @@ export interface Flag {
   readonly choices?: readonly string[];
 }
 
-export interface Surface {
+export interface PublicSurface {
   /** The exported values and types of each entry point. */
   readonly exports: Readonly<Record<string, readonly string[]>>;
   /** The flags of each command, such as `image build`. */
@@ -29,19 +29,19 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
 };
 
 /** Lists the exports, commands and flags of a checkout whose packages are installed. */
-export async function surfaceOf(root: string): Promise<Surface> {
+export async function readSurface(root: string): Promise<PublicSurface> {
   const exports = Object.fromEntries(
     Object.entries(ENTRY_POINTS)
       // An older release has fewer entry points.
       .filter(([, file]) => existsSync(path.join(root, file)))
-      .map(([name, file]) => [name, exportsOf(path.join(root, file))]),
+      .map(([name, file]) => [name, listExports(path.join(root, file))]),
   );
   const commands: Record<string, readonly Flag[]> = {};
-  for (const [name, command] of await commandsOf(root)) commands[name] = flagsOf(command);
-  return { exports, commands, words: await wordsOf(root) };
+  for (const [name, command] of await loadCommands(root)) commands[name] = listFlags(command);
+  return { exports, commands, words: await listFlagChoices(root) };
 }
 
-async function wordsOf(root: string): Promise<Surface['words']> {
+async function listFlagChoices(root: string): Promise<PublicSurface['words']> {
   const load = async (file: string): Promise<Readonly<Record<string, unknown>>> =>
     import(pathToFileURL(path.join(root, file)).href);
   const { MODELS, ENGINES } = await load('checker/index.ts');
@@ -61,7 +61,7 @@ async function wordsOf(root: string): Promise<Surface['words']> {
 }
 
 /** Lists the exports of an entry point, which must consist only of re-exports. */
-function exportsOf(file: string): readonly string[] {
+function listExports(file: string): readonly string[] {
   const code = readFileSync(file, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
   const lists = [...code.matchAll(/export\s+(?:type\s+)?\{([^}]*)\}/g)];
   const modules = [...code.matchAll(/export \* from '([^']+)'/g)];
@@ -71,34 +71,34 @@ function exportsOf(file: string): readonly string[] {
     .flatMap(([, names = '']) => names.split(','))
     .map((name) => /(\w+)\s*$/.exec(name)?.[1])
     .filter((name) => name !== undefined)
-    .concat(modules.flatMap(([, from = '']) => exportsOf(path.resolve(path.dirname(file), from))))
+    .concat(modules.flatMap(([, from = '']) => listExports(path.resolve(path.dirname(file), from))))
     .toSorted();
 }
 
 /** Loads the parser of every command, including subcommands such as `image build`. */
-export async function commandsOf(root: string): Promise<ReadonlyMap<string, Command>> {
+export async function loadCommands(root: string): Promise<ReadonlyMap<string, Command>> {
   const found = new Map<string, Command>();
-  const whole = await parserOf(root, []);
-  for (const { name } of named(whole)) {
+  const whole = await interceptParser(root, []);
+  for (const { name } of listCommands(whole)) {
     // A command adds its choices and flags only when the command line names it.
-    const again = named(await parserOf(root, name.split(' ')));
+    const again = listCommands(await interceptParser(root, name.split(' ')));
     for (const one of again) if (one.name === name) found.set(name, one.command);
   }
   return found;
 }
 
-function named(
+function listCommands(
   parent: Command,
   before: readonly string[] = [],
 ): { readonly name: string; readonly command: Command }[] {
   return parent.commands.flatMap((command) => {
     const words = [...before, command.name()];
-    return [{ name: words.join(' '), command }, ...named(command, words)];
+    return [{ name: words.join(' '), command }, ...listCommands(command, words)];
   });
 }
 
 /** Intercepts the parser that `runProgram` builds for a command line, before it parses. */
-async function parserOf(root: string, argv: readonly string[]): Promise<Command> {
+async function interceptParser(root: string, argv: readonly string[]): Promise<Command> {
   const url = pathToFileURL(path.join(root, 'src/cli/program.ts')).href;
   const { runProgram } = (await import(url)) as {
     readonly runProgram: (argv: readonly string[]) => Promise<number>;
@@ -123,7 +123,7 @@ async function parserOf(root: string, argv: readonly string[]): Promise<Command>
   return parser;
 }
 
-function flagsOf(command: Command): readonly Flag[] {
+function listFlags(command: Command): readonly Flag[] {
   return command.options.flatMap(({ long, short, required, optional, argChoices }) =>
     [short, long]
       .filter((flag) => flag !== undefined && flag !== null)

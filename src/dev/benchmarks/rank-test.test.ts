@@ -3,7 +3,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { testGreater } from './rank-test.ts';
 
 /** Computes the exact p-value by enumerating all assignments of the values to the two samples. */
-function exactly(a: readonly number[], b: readonly number[]): number {
+function exactPValue(a: readonly number[], b: readonly number[]): number {
   const all = [...a, ...b];
   const u = (left: readonly number[], right: readonly number[]): number => {
     let sum = 0;
@@ -36,7 +36,7 @@ test('the approximate p-value of the rank test agrees with the exact one, with a
     const a = Array.from({ length: 6 }, () => random.integer(0, top) + (round % 3) * (top / 6));
     const b = Array.from({ length: 6 }, () => random.integer(0, top));
     const { pValue, shareGreater } = testGreater(a, b);
-    expect(Math.abs(pValue - exactly(a, b)), `round ${round}`).toBeLessThan(0.03);
+    expect(Math.abs(pValue - exactPValue(a, b)), `round ${round}`).toBeLessThan(0.03);
     expect(shareGreater + testGreater(b, a).shareGreater).toBeCloseTo(1);
   }
 });

@@ -18,7 +18,7 @@ export interface RankTest {
 export function testGreater(a: readonly number[], b: readonly number[]): RankTest {
   const pairs = a.length * b.length;
   const sorted = [...a, ...b].toSorted((x, y) => x - y);
-  const { rankOf, tieSum } = ranksOf(sorted);
+  const { rankOf, tieSum } = computeRanks(sorted);
   const rankSum = a.reduce((sum, value) => sum + (rankOf.get(value) ?? NaN), 0);
   const u = rankSum - (a.length * (a.length + 1)) / 2;
   const n = sorted.length;
@@ -30,7 +30,7 @@ export function testGreater(a: readonly number[], b: readonly number[]): RankTes
 }
 
 /** Ranks the values. Equal values share the mean of their ranks. */
-function ranksOf(sorted: readonly number[]): {
+function computeRanks(sorted: readonly number[]): {
   readonly rankOf: ReadonlyMap<number, number>;
   readonly tieSum: number;
 } {

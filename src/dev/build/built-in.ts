@@ -3,7 +3,7 @@ import path from 'node:path';
 import { build } from 'esbuild';
 
 /** A dependency that is bundled into Gong's package instead of being installed. */
-export interface BuiltIn {
+export interface BundledDependency {
   readonly name: string;
   /** The exports that Gong uses. The rest of the package is left out. */
   readonly exports: readonly string[];
@@ -17,7 +17,7 @@ export function builtInFile(name: string): string {
 }
 
 /** CommonJS packages need these names, which an ES module lacks. */
-const OLDER_FORMAT = `import { createRequire as __createRequire } from 'node:module';
+const COMMONJS_BANNER = `import { createRequire as __createRequire } from 'node:module';
 import { fileURLToPath as __fileURLToPath } from 'node:url';
 const require = __createRequire(import.meta.url);
 const __filename = __fileURLToPath(import.meta.url);
@@ -27,7 +27,11 @@ const __dirname = __fileURLToPath(new URL('.', import.meta.url));`;
  * Bundles the used exports of a package into one file, and writes the licences of its contents
  * beside it.
  */
-export async function writeBuiltIn(root: string, outdir: string, builtIn: BuiltIn): Promise<void> {
+export async function writeBuiltIn(
+  root: string,
+  outdir: string,
+  builtIn: BundledDependency,
+): Promise<void> {
   const outfile = path.join(outdir, builtInFile(builtIn.name));
   const { metafile } = await build({
     absWorkingDir: root,
@@ -43,18 +47,18 @@ export async function writeBuiltIn(root: string, outdir: string, builtIn: BuiltI
     target: 'node24',
     external: [...builtIn.optional],
     loader: { '.node': 'empty' },
-    banner: { js: OLDER_FORMAT },
+    banner: { js: COMMONJS_BANNER },
     logLevel: 'error',
     metafile: true,
   });
   writeFileSync(
     outfile.replace(/\.js$/, '-licences.txt'),
-    licencesOf(root, Object.keys(metafile.inputs)),
+    collectLicences(root, Object.keys(metafile.inputs)),
   );
 }
 
 /** Collects the licence text of every bundled package. */
-function licencesOf(root: string, inputs: readonly string[]): string {
+function collectLicences(root: string, inputs: readonly string[]): string {
   const folders = new Set(
     inputs.flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []),
   );

@@ -6,7 +6,7 @@ import { pageBundle } from '../../report/html/bundle.ts';
 import { builtInFile } from './built-in.ts';
 
 /** The public entry points, and their names in `dist/`. */
-const DOORS: ReadonlyMap<string, string> = new Map([
+const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
   ['src/cli/main.ts', 'main'],
   ['checker/index.ts', 'checker'],
   ['src/experiments/nightly/config/kit.ts', 'config'],
@@ -17,10 +17,10 @@ const DOORS: ReadonlyMap<string, string> = new Map([
  * `new URL('./thread.ts', import.meta.url)` names a thread, process or module. With a trailing
  * slash it names a data folder.
  */
-const NAMED = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
+const FILE_URL = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
 
 /** This use of `import.meta` is part of a banner for another bundle, and is correct there. */
-const OF_ANOTHER_PROGRAM = 'createRequire(import.meta.url)';
+const FOREIGN_BANNER = 'createRequire(import.meta.url)';
 
 export interface PackageOptions {
   readonly root: string;
@@ -38,7 +38,7 @@ export interface PackageOptions {
  */
 export async function bundlePackage(options: PackageOptions): Promise<void> {
   mkdirSync(options.outdir, { recursive: true });
-  const entries = new Map(DOORS);
+  const entries = new Map(ENTRY_POINTS);
   for (;;) {
     const known = entries.size;
     const files = await bundleEntries(options, entries);
@@ -70,10 +70,10 @@ async function bundleEntries(
     write: false,
     logLevel: 'warning',
     plugins: [
-      knownRevision(revision),
-      readyPage(),
-      namedFiles(options, entries),
-      builtInPackages(builtIn),
+      revisionPlugin(revision),
+      pageScriptPlugin(),
+      fileUrlPlugin(options, entries),
+      bundledPackagesPlugin(builtIn),
     ],
   });
   return outputFiles;
@@ -82,15 +82,15 @@ async function bundleEntries(
 /**
  * Rewrites `new URL(…, import.meta.url)` to the bundled file, and registers that file as an entry.
  */
-function namedFiles({ root, outdir }: PackageOptions, entries: Map<string, string>): Plugin {
+function fileUrlPlugin({ root, outdir }: PackageOptions, entries: Map<string, string>): Plugin {
   return {
     name: 'named-files',
     setup(esbuild) {
       esbuild.onLoad({ filter: /\.ts$/ }, async ({ path: file }) => {
         const text = await readFile(file, 'utf8');
         const others = text
-          .replaceAll(NAMED, '')
-          .replaceAll(OF_ANOTHER_PROGRAM, '')
+          .replaceAll(FILE_URL, '')
+          .replaceAll(FOREIGN_BANNER, '')
           .match(/import\.meta\.\w+/);
         if (others !== null) {
           const where = path.relative(root, file);
@@ -100,7 +100,7 @@ function namedFiles({ root, outdir }: PackageOptions, entries: Map<string, strin
             ],
           };
         }
-        const contents = text.replaceAll(NAMED, (_, specifier: string) => {
+        const contents = text.replaceAll(FILE_URL, (_, specifier: string) => {
           const found = path.resolve(path.dirname(file), specifier);
           const source = path.relative(root, found);
           const name = entries.get(source) ?? source.replace(/\.ts$/, '').replaceAll(path.sep, '-');
@@ -118,7 +118,7 @@ function namedFiles({ root, outdir }: PackageOptions, entries: Map<string, strin
 }
 
 /** Inlines the revision, because an installed package has no git checkout. */
-function knownRevision(revision: string | null): Plugin {
+function revisionPlugin(revision: string | null): Plugin {
   return {
     name: 'known-revision',
     setup(esbuild) {
@@ -130,7 +130,7 @@ function knownRevision(revision: string | null): Plugin {
 }
 
 /** Inlines the report page's script, because an installed package lacks its sources. */
-function readyPage(): Plugin {
+function pageScriptPlugin(): Plugin {
   return {
     name: 'ready-page',
     setup(esbuild) {
@@ -141,7 +141,7 @@ function readyPage(): Plugin {
   };
 }
 
-function builtInPackages(names: readonly string[]): Plugin {
+function bundledPackagesPlugin(names: readonly string[]): Plugin {
   return {
     name: 'built-in-packages',
     setup(esbuild) {

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { gitRevision } from '../../results/manifest.ts';
 import { bundlePackage } from './bundle-package.ts';
-import { writeBuiltIn, type BuiltIn } from './built-in.ts';
+import { writeBuiltIn, type BundledDependency } from './built-in.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const DIST = path.join(ROOT, 'dist');
@@ -13,7 +13,7 @@ const DIST = path.join(ROOT, 'dist');
  * Gong uses only the Docker client of testcontainers. As a dependency, it would add 110 packages
  * and 36 MB.
  */
-const BUILT_IN: readonly BuiltIn[] = [
+const BUILT_IN: readonly BundledDependency[] = [
   { name: 'testcontainers', exports: ['getContainerRuntimeClient'], optional: ['cpu-features'] },
 ];
 

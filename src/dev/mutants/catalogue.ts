@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Numbered } from './instrument.ts';
+import type { NumberedMutation } from './instrument.ts';
 import { findMutations, type Mutation } from './mutations.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -22,7 +22,7 @@ export interface Mutant extends Mutation {
 /** Lists all mutants of the Raft core and driver. Equal sources give equal ids. */
 export function readMutants(): readonly Mutant[] {
   const mutants: Mutant[] = [];
-  for (const file of FOLDERS.flatMap(codeIn)) {
+  for (const file of FOLDERS.flatMap(listSourceFiles)) {
     const source = readFileSync(join(ROOT, file), 'utf8');
     for (const mutation of findMutations(source)) {
       const { start, end } = mutation;
@@ -41,9 +41,9 @@ export function readMutants(): readonly Mutant[] {
 }
 
 /** Returns the instrumented source of every file that has a mutant, by path. */
-export function sourcesWith(
+export function instrumentSources(
   mutants: readonly Mutant[],
-  instrument: (source: string, mutants: readonly Numbered[]) => string,
+  instrument: (source: string, mutants: readonly NumberedMutation[]) => string,
 ): Readonly<Record<string, string>> {
   const byFile = Object.entries(Object.groupBy(mutants, ({ file }) => file));
   return Object.fromEntries(
@@ -54,7 +54,7 @@ export function sourcesWith(
   );
 }
 
-function codeIn(folder: string): readonly string[] {
+function listSourceFiles(folder: string): readonly string[] {
   return readdirSync(join(ROOT, folder))
     .filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))
     .toSorted()

@@ -1,9 +1,9 @@
 import type { Mutation } from './mutations.ts';
 
-export type Numbered = Mutation & { readonly id: number };
+export type NumberedMutation = Mutation & { readonly id: number };
 
 /** Returns the replacement for mutated code. `original` already contains the nested mutants. */
-type Write = (mutant: Numbered, original: string) => string;
+type RenderMutant = (mutant: NumberedMutation, original: string) => string;
 
 /**
  * Inserts all mutants into the source, each behind a switch, so that one process can run them all
@@ -11,7 +11,7 @@ type Write = (mutant: Numbered, original: string) => string;
  *
  * @param mutants - in source order, outer ones first
  */
-export function withSwitches(source: string, mutants: readonly Numbered[]): string {
+export function insertSwitches(source: string, mutants: readonly NumberedMutation[]): string {
   return render({ source, from: 0, to: source.length, mutants }, ({ id, text }, original) =>
     text === undefined
       ? `{if(!gongMutant(${id})){${original}}}`
@@ -23,7 +23,7 @@ export function withSwitches(source: string, mutants: readonly Numbered[]): stri
  * Instruments the source to record which mutants would change a value. A run cannot detect a mutant
  * that always yields the original value.
  */
-export function withWatches(source: string, mutants: readonly Numbered[]): string {
+export function insertProbes(source: string, mutants: readonly NumberedMutation[]): string {
   return render({ source, from: 0, to: source.length, mutants }, ({ id, text }, original) => {
     if (text === undefined) return `{gongPasses(${id});${original}}`;
     if (!isPure(text)) return `(gongPasses(${id}),(${original}))`;
@@ -38,14 +38,14 @@ function isPure(text: string): boolean {
   return !/\w\(|\?\.\(|\bawait\b|\byield\b|\+\+|--|=>|(?<![=!<>])=(?!=)/.test(text);
 }
 
-interface Part {
+interface SourceRange {
   readonly source: string;
   readonly from: number;
   readonly to: number;
-  readonly mutants: readonly Numbered[];
+  readonly mutants: readonly NumberedMutation[];
 }
 
-function render({ source, from, to, mutants }: Part, write: Write): string {
+function render({ source, from, to, mutants }: SourceRange, write: RenderMutant): string {
   let text = '';
   let at = from;
   for (let i = 0; i < mutants.length;) {

@@ -1,11 +1,11 @@
 // Runs mutation testing on the Raft core and driver: npm run mutants
 import { parseArgs } from 'node:util';
 import { makeRandom } from '../../lib/prng.ts';
-import { type Mutant, readMutants, sourcesWith } from './catalogue.ts';
+import { type Mutant, readMutants, instrumentSources } from './catalogue.ts';
 import { readEquivalents } from './equivalents.ts';
-import { withSwitches, withWatches } from './instrument.ts';
-import { Killers } from './killers.ts';
-import { reportOf, SCORE_MIN, scoreOf } from './report.ts';
+import { insertSwitches, insertProbes } from './instrument.ts';
+import { MutantRunner } from './mutant-runner.ts';
+import { formatReport, SCORE_MIN, computeScore } from './report.ts';
 import { formatPercent } from '../../lib/text.ts';
 
 const USAGE = `npm run mutants -- [--file src/raft/core/election.ts] [--sample 100] [--seed 1]
@@ -39,12 +39,12 @@ const all = readMutants();
 const inFile = all.filter(({ file }) => values.file === undefined || file === values.file);
 if (inFile.length === 0) quit(64, `--file ${values.file} has no mutants\n${USAGE}`);
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
-const mutants = drawn(inFile);
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const mutants = drawSample(inFile);
 const killed = await kill();
 const equivalents = readEquivalents();
-for (const line of reportOf(mutants, killed, equivalents)) say(line);
-const { share } = scoreOf(mutants, killed, equivalents);
+for (const line of formatReport(mutants, killed, equivalents)) print(line);
+const { share } = computeScore(mutants, killed, equivalents);
 if (share < SCORE_MIN) {
   quit(
     1,
@@ -53,16 +53,16 @@ if (share < SCORE_MIN) {
 }
 
 /** Draws the sample of mutants from the seed, ordered by id. */
-function drawn(from: readonly Mutant[]): readonly Mutant[] {
+function drawSample(from: readonly Mutant[]): readonly Mutant[] {
   if (sample >= from.length) return from;
   const shuffled = makeRandom(values.seed).fork('mutants').shuffle(from);
   return shuffled.slice(0, sample).toSorted((a, b) => a.id - b.id);
 }
 
 async function kill(): Promise<ReadonlySet<number>> {
-  using tests = new Killers(new URL('./run-tests.ts', import.meta.url));
-  using runs = new Killers(new URL('./simulate.ts', import.meta.url));
-  const killers = { tests, runs };
+  using tests = new MutantRunner(new URL('./run-tests.ts', import.meta.url));
+  using runs = new MutantRunner(new URL('./simulate.ts', import.meta.url));
+  const runners = { tests, runs };
   for (const [signal, code] of [
     ['SIGINT', 130],
     ['SIGTERM', 143],
@@ -74,17 +74,17 @@ async function kill(): Promise<ReadonlySet<number>> {
   }
   // All mutants are instrumented, even for a small sample, because their counters detect stuck
   // tests.
-  const watched = sourcesWith(all, withWatches);
+  const watched = instrumentSources(all, insertProbes);
   const passed = await Promise.all([tests.watch(watched), runs.watch(watched)]);
   const noticeable = mutants.filter(({ id }) => passed.some((ids) => ids.has(id)));
-  say(`${noticeable.length} of ${mutants.length} mutants are reached by a test or run`);
+  print(`${noticeable.length} of ${mutants.length} mutants are reached by a test or run`);
   const dead = new Set<number>();
-  const switched = sourcesWith(all, withSwitches);
+  const switched = instrumentSources(all, insertSwitches);
   for (const { name, turnsMax } of ROUNDS) {
     const alive = noticeable.map(({ id }) => id).filter((id) => !dead.has(id));
     if (alive.length === 0) break;
-    for (const id of await killers[name].kill(switched, alive, turnsMax)) dead.add(id);
-    say(`${dead.size} killed, the last ones by ${name}`);
+    for (const id of await runners[name].kill(switched, alive, turnsMax)) dead.add(id);
+    print(`${dead.size} killed, the last ones by ${name}`);
   }
   return dead;
 }

@@ -2,11 +2,11 @@ import { stripTypeScriptTypes } from 'node:module';
 import { expect, test } from 'vitest';
 import { type Mutant, readMutants } from './catalogue.ts';
 import { matches, readEquivalents } from './equivalents.ts';
-import { withSwitches, withWatches } from './instrument.ts';
+import { insertSwitches, insertProbes } from './instrument.ts';
 import { findMutations } from './mutations.ts';
-import { reportOf, scoreOf } from './report.ts';
+import { formatReport, computeScore } from './report.ts';
 import { MutantSwitch } from './switch.ts';
-import { outcomeOf } from './trials.ts';
+import { readOutcome } from './trials.ts';
 
 const SOURCE = `
 const LIMIT: number = 9;
@@ -22,7 +22,7 @@ export function clamp(value: number, seen: number[]): number {
 const numbered = findMutations(SOURCE).map((mutation, id) => ({ ...mutation, id }));
 
 /** Compiles the source, and returns its function. */
-function made(source: string): (value: number, seen: number[]) => number {
+function compile(source: string): (value: number, seen: number[]) => number {
   const code = stripTypeScriptTypes(source).replace('export function', 'return function');
   // The evaluated code is a constant of this file.
   // oxlint-disable-next-line no-new-func, typescript/no-implied-eval
@@ -54,7 +54,7 @@ test('mutation changes comparisons, conditions, constants and calls, but not ass
 
 test('instrumented code contains all mutants, and behaves as the original while none is switched on', async () => {
   const mutants = new MutantSwitch();
-  const clamp = made(withSwitches(SOURCE, numbered));
+  const clamp = compile(insertSwitches(SOURCE, numbered));
   expect([clamp(3, []), clamp(10, []), clamp(10, [1, 2])]).toEqual([4, 9, 11]);
   const passed = { mutants: [], turns: 10 };
   const results: unknown[] = [];
@@ -82,11 +82,14 @@ test('instrumented code contains all mutants, and behaves as the original while 
 
 test('a trial tests only the mutants that would change a value in that trial', async () => {
   const mutants = new MutantSwitch();
-  const clamp = made(withWatches(SOURCE, numbered));
+  const clamp = compile(insertProbes(SOURCE, numbered));
   // The value is within the limit, so `seen.length` is never evaluated.
   const { mutants: passed, turns } = await mutants.watch(async () => void clamp(3, []));
-  const inWords = numbered.map(({ operator, start, end }) => [operator, SOURCE.slice(start, end)]);
-  expect(passed.map((id) => inWords[id])).toEqual([
+  const described = numbered.map(({ operator, start, end }) => [
+    operator,
+    SOURCE.slice(start, end),
+  ]);
+  expect(passed.map((id) => described[id])).toEqual([
     ['condition always holds', 'value > LIMIT && seen.length < 2'],
     ['comparison turned', 'value > LIMIT && seen.length < 2'],
     ['call dropped', 'seen.push(value);'],
@@ -117,7 +120,7 @@ test('a mutant that throws or loops forever counts as killed', async () => {
 });
 
 test('a mutant that crashes its process counts as killed', () => {
-  const { killed } = outcomeOf([
+  const { killed } = readOutcome([
     { type: 'begun', trial: 'a', mutant: 1 },
     { type: 'ended', isKilled: false },
     { type: 'begun', trial: 'a', mutant: 2 },
@@ -155,13 +158,13 @@ test('the mutation score excludes equivalent mutants, and the report lists the s
   } as const;
   expect(mutants.filter((one) => matches(one, equivalent)).map(({ id }) => id)).toEqual([2]);
   const killed = new Set([0, 3]);
-  expect(scoreOf(mutants, killed, [equivalent])).toMatchObject({
+  expect(computeScore(mutants, killed, [equivalent])).toMatchObject({
     killed: 2,
     equivalent: 1,
     survivors: [{ id: 1 }],
     share: 2 / 3,
   });
-  const report = reportOf(mutants, killed, [equivalent]);
+  const report = formatReport(mutants, killed, [equivalent]);
   expect(report.slice(1).map((line) => line.split(/\s{2,}/))).toEqual([
     ['x.ts', '2', '1', '0', '1', '50.0 %'],
     ['y.ts', '2', '1', '1', '0', '100.0 %'],

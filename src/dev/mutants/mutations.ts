@@ -17,7 +17,7 @@ export interface Mutation {
   readonly text: string | undefined;
 }
 
-const TURNED: Readonly<Record<string, string>> = {
+const SWAPPED_OPERATORS: Readonly<Record<string, string>> = {
   '<': '<=',
   '<=': '<',
   '>': '>=',
@@ -44,7 +44,7 @@ export function findMutations(source: string): readonly Mutation[] {
 
   const turn = (node: SyntaxNode): void => {
     const operator = String(node['operator']);
-    const turned = TURNED[operator];
+    const turned = SWAPPED_OPERATORS[operator];
     if (turned === undefined) return;
     const at = source.indexOf(operator, child(node, 'left').end);
     const rest = source.slice(at + operator.length, node.end);
@@ -52,7 +52,7 @@ export function findMutations(source: string): readonly Mutation[] {
   };
 
   const visit = (node: SyntaxNode, runsLater: boolean): void => {
-    if (isLeftAlone(node)) return;
+    if (isExempt(node)) return;
     if (runsLater) {
       if (node.type === 'IfStatement') {
         const test = child(node, 'test');
@@ -86,7 +86,7 @@ function child(node: SyntaxNode, key: string): SyntaxNode {
   return found;
 }
 
-function isLeftAlone(node: SyntaxNode): boolean {
+function isExempt(node: SyntaxNode): boolean {
   if (node.type.startsWith('TS')) return !HOLDS_CODE.has(node.type);
   if (node.type === 'ThrowStatement') return true;
   if (node.type !== 'CallExpression') return false;
@@ -98,7 +98,7 @@ function isLeftAlone(node: SyntaxNode): boolean {
 function isCall(expression: SyntaxNode): boolean {
   switch (expression.type) {
     case 'CallExpression':
-      return !isLeftAlone(expression) && child(expression, 'callee').type !== 'Super';
+      return !isExempt(expression) && child(expression, 'callee').type !== 'Super';
     case 'ChainExpression':
       return isCall(child(expression, 'expression'));
     case 'AwaitExpression':

@@ -14,7 +14,7 @@ export interface Score {
   readonly share: number;
 }
 
-export function scoreOf(
+export function computeScore(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
   equivalents: readonly Equivalent[],
@@ -32,13 +32,13 @@ export function scoreOf(
 }
 
 /** Formats the scores by file and in total, followed by the surviving mutants. */
-export function reportOf(
+export function formatReport(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
   equivalents: readonly Equivalent[],
 ): readonly string[] {
   const row = (name: string, some: readonly Mutant[]): readonly string[] => {
-    const { killed: count, equivalent, survivors, share } = scoreOf(some, killed, equivalents);
+    const { killed: count, equivalent, survivors, share } = computeScore(some, killed, equivalents);
     const counts = [some.length, count, equivalent, survivors.length].map(String);
     return [name, ...counts, formatPercent(share, 1)];
   };
@@ -52,7 +52,7 @@ export function reportOf(
   ];
   return [
     ...formatTable(rows, { alignRight: (column) => column > 0 }),
-    ...scoreOf(mutants, killed, equivalents).survivors.map(describe),
+    ...computeScore(mutants, killed, equivalents).survivors.map(describe),
   ];
 }
 

@@ -1,13 +1,13 @@
 // Tests mutants with the unit tests. The argument is the folder of the job.
 import { fileURLToPath } from 'node:url';
 import { startVitest } from 'vitest/node';
-import { readOrder } from './trials.ts';
+import { readJob } from './trials.ts';
 
 /** Simulated runs cover random schedules better than these tests do. */
 const LEFT_OUT = '**/{safety,membership,driver}.property.test.ts';
 
 const folder = process.argv[2] ?? '';
-const { sources } = readOrder(folder);
+const { sources } = readJob(folder);
 const vitest = await startVitest(
   'test',
   ['src/raft/core', 'src/raft/driver'],

@@ -2,7 +2,7 @@
 import { registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { SECOND } from '../../lib/duration.ts';
-import { readOrder, Trials } from './trials.ts';
+import { readJob, Trials } from './trials.ts';
 
 /**
  * These seeds reach the most mutants per second, best first. Their three seconds include elections,
@@ -12,7 +12,7 @@ const SEEDS = [58, 47, 67, 59, 65, 44, 11, 20, 36, 45, 6, 33, 38, 60];
 const SIM_TIME_NS = 3 * SECOND;
 
 const folder = process.argv[2] ?? '';
-const { sources } = readOrder(folder);
+const { sources } = readJob(folder);
 registerHooks({
   load(url, context, next) {
     const source = url.startsWith('file:') ? sources[fileURLToPath(url)] : undefined;

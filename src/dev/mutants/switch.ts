@@ -9,7 +9,7 @@ declare global {
 }
 
 /** A run counts as endless after this multiple of its normal turns, plus `TURNS_MIN`. */
-const PATIENCE = 3;
+const TURNS_FACTOR = 3;
 const TURNS_MIN = 20_000;
 
 class EndlessError extends Error {
@@ -17,7 +17,7 @@ class EndlessError extends Error {
 }
 
 /** The mutation coverage of one run of the unmutated code. */
-export interface Passed {
+export interface MutantCoverage {
   /** The mutants that would change a value, in ascending order. */
   readonly mutants: readonly number[];
   /** How often the run passes any mutation point. */
@@ -53,7 +53,7 @@ export class MutantSwitch {
   }
 
   /** Runs code that has probes, and returns its coverage. */
-  async watch(run: () => Promise<void>): Promise<Passed> {
+  async watch(run: () => Promise<void>): Promise<MutantCoverage> {
     this.#turns = 0;
     this.#passed = new Set();
     await run();
@@ -61,10 +61,10 @@ export class MutantSwitch {
   }
 
   /** Runs the code with a mutant, and returns whether it threw or looped forever. */
-  async kills(id: number, { turns }: Passed, run: () => Promise<void>): Promise<boolean> {
+  async kills(id: number, { turns }: MutantCoverage, run: () => Promise<void>): Promise<boolean> {
     this.#on = id;
     this.#turns = 0;
-    this.#turnsMax = PATIENCE * turns + TURNS_MIN;
+    this.#turnsMax = TURNS_FACTOR * turns + TURNS_MIN;
     try {
       await run();
       return false;

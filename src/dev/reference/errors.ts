@@ -1,5 +1,5 @@
 import { childrenIn, readString, type SourceFile, type SyntaxNode, walkSource } from '../syntax.ts';
-import { table } from '../testing/markdown.ts';
+import { formatMarkdownTable } from '../testing/markdown.ts';
 
 const ERROR_CODE = /GONG-E\d{3}/g;
 
@@ -50,6 +50,6 @@ Codes are stable between versions; messages may change. A usage error exits with
 error with 75, and a bug in Gong with 70. This page is generated from the source. Words in
 capitals and … stand for values.
 
-${table([['Code', 'Message'], ...rows])}
+${formatMarkdownTable([['Code', 'Message'], ...rows])}
 `;
 }

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { ReadFlags } from '../../cli/check/read-flags.ts';
 
 /** A small history file as a user might supply it, with its expected result. */
-export interface Brought {
+export interface SampleHistory {
   readonly file: string;
   /** The reason for the expected result. */
   readonly claim: string;
@@ -15,10 +15,10 @@ export interface Brought {
   readonly flags?: ReadFlags & { readonly model?: string };
 }
 
-export const BROUGHT_FOLDER: string = fileURLToPath(
+export const SAMPLE_HISTORY_FOLDER: string = fileURLToPath(
   new URL('../../../checker/testdata/brought/', import.meta.url),
 );
 
-export function readBrought(): readonly Brought[] {
-  return JSON.parse(readFileSync(`${BROUGHT_FOLDER}index.json`, 'utf8'));
+export function readSampleHistories(): readonly SampleHistory[] {
+  return JSON.parse(readFileSync(`${SAMPLE_HISTORY_FOLDER}index.json`, 'utf8'));
 }

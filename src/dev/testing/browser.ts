@@ -2,10 +2,10 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 import { chromiumPath } from './needs.ts';
 
 /** A page that is open in the browser. */
-export interface ShownPage extends AsyncDisposable {
+export interface OpenPage extends AsyncDisposable {
   readonly page: Page;
   /** Console messages, exceptions, and requests for anything but the page itself. */
-  readonly complaints: readonly string[];
+  readonly problems: readonly string[];
 }
 
 /** Launches headless Chromium. */
@@ -19,20 +19,20 @@ export async function openBrowser(): Promise<Browser> {
 }
 
 /** Opens a page, and waits until it has rendered. */
-export async function show(browser: Browser, url: string): Promise<ShownPage> {
+export async function openPage(browser: Browser, url: string): Promise<OpenPage> {
   const page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
   // The timeout is generous because the machine may be busy.
   page.setDefaultTimeout(240_000);
-  const complaints: string[] = [];
-  page.on('console', (message) => complaints.push(`${message.type()}: ${message.text()}`));
-  page.on('pageerror', ({ message }) => complaints.push(message));
+  const problems: string[] = [];
+  page.on('console', (message) => problems.push(`${message.type()}: ${message.text()}`));
+  page.on('pageerror', ({ message }) => problems.push(message));
   page.on('request', (request) => {
-    if (!request.url().startsWith(url)) complaints.push(`requested ${request.url()}`);
+    if (!request.url().startsWith(url)) problems.push(`requested ${request.url()}`);
   });
   await page.goto(url);
   // The charts draw in the first frame.
   await page.evaluate(
     'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
   );
-  return { page, complaints, [Symbol.asyncDispose]: () => page.close() };
+  return { page, problems, [Symbol.asyncDispose]: () => page.close() };
 }

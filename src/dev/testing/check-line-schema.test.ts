@@ -34,8 +34,8 @@ test.each<readonly [place: string, line: unknown]>([
   ['unknown', { ...JUDGED, unknown: 0 }],
 ])(
   'the schema of gong check --json rejects a line with an invalid %s, and names the field',
-  (place, line) => {
-    expect(() => readCheckLine(JSON.stringify(line))).toThrow(`"${place}"`);
+  (field, line) => {
+    expect(() => readCheckLine(JSON.stringify(line))).toThrow(`"${field}"`);
   },
 );
 

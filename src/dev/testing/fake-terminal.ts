@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import type { OutputStream } from '../../report/text/coloured.ts';
+import type { OutputStream } from '../../report/text/terminal.ts';
 
 /**
  * Creates an output stream that discards its data: a terminal if options are given, otherwise a
@@ -37,7 +37,7 @@ export class FakeTerminal {
   }
 
   /** The screen's text, without trailing empty lines. */
-  get shown(): string {
+  get screen(): string {
     return this.#rows.join('\n').trimEnd();
   }
 
@@ -49,7 +49,7 @@ export class FakeTerminal {
   #take(token: string): void {
     if (token === '\n') this.#moveTo(this.#row + 1, 0);
     else if (token === '\r') this.#column = 0;
-    else if (token.startsWith('\u001B')) this.#obey(token);
+    else if (token.startsWith('\u001B')) this.#applyEscape(token);
     else {
       if (this.#column === this.columns) this.#moveTo(this.#row + 1, 0);
       const row = this.#rows[this.#row] ?? '';
@@ -59,7 +59,7 @@ export class FakeTerminal {
     }
   }
 
-  #obey(sequence: string): void {
+  #applyEscape(sequence: string): void {
     const count = Number(sequence.slice(2, -1) || 1);
     if (sequence.endsWith('A')) this.#row = Math.max(0, this.#row - count);
     else if (sequence.endsWith('J')) {

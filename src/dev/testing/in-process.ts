@@ -2,14 +2,18 @@ import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import { askEveryNode } from '../../harness/interpreter/final-reads.ts';
+import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
 import { interpret } from '../../harness/interpreter/interpreter.ts';
 import { openLoop } from '../../harness/interpreter/pace.ts';
 import { MemoryHistory } from '../../sim/search/memory-history.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
-import { type Attempt, type Attempted, SessionClient } from '../../raft/client/session-client.ts';
+import {
+  type Attempt,
+  type AttemptOutcome,
+  SessionClient,
+} from '../../raft/client/session-client.ts';
 import { Simulation } from '../../sim/simulation.ts';
 import { type Done, Objects } from '../../../workloads/testing/objects.ts';
 
@@ -65,7 +69,7 @@ export async function recordInProcess(options: InProcessOptions): Promise<readon
       signal: ended.signal,
     });
     const [firstProcess] = await Promise.all([working, ending]);
-    await askEveryNode({
+    await readFromEveryNode({
       ...ports,
       nodes: NODES,
       invocations: generator.finalReads(),
@@ -84,7 +88,7 @@ class LossyStore {
   readonly #options: InProcessOptions;
   readonly #random: Random;
   /** The responses to session requests, by session and sequence number. */
-  readonly #answers = new Map<string, Done>();
+  readonly #responses = new Map<string, Done>();
   #sessions = 0;
 
   constructor(sim: Simulation, objects: Objects, options: InProcessOptions) {
@@ -100,23 +104,23 @@ class LossyStore {
     if (!inSessions) {
       return {
         invoke: async (invocation) =>
-          toCompletion(await this.#ask(() => this.#objects.perform(model, invocation))),
+          toCompletion(await this.#send(() => this.#objects.perform(model, invocation))),
         [Symbol.asyncDispose]: close,
       };
     }
     // The session client translates operations for a real store; this store needs the original.
-    let asked: Invocation = { f: 'read', value: null };
+    let current: Invocation = { f: 'read', value: null };
     const attempt: Attempt = (call, stamp) =>
-      this.#ask(() => {
+      this.#send(() => {
         const isOpening = call.type === 'command' && call.command.type === 'open-session';
         if (isOpening) return { value: ++this.#sessions };
-        if (stamp === undefined) return this.#objects.perform(model, asked);
-        return this.#once(`${stamp.id}/${stamp.sequence}`, asked);
+        if (stamp === undefined) return this.#objects.perform(model, current);
+        return this.#once(`${stamp.id}/${stamp.sequence}`, current);
       });
     const client = new SessionClient({
       model,
-      callOf: (invocation) => {
-        asked = invocation;
+      toCall: (invocation) => {
+        current = invocation;
         const key = defined(invocation.key, 'it names a key');
         return invocation.f === 'read'
           ? { type: 'read', of: 'value', key }
@@ -134,14 +138,14 @@ class LossyStore {
    * time.
    */
   #once(name: string, invocation: Invocation): Done {
-    const known = this.#answers.get(name);
+    const known = this.#responses.get(name);
     if (known !== undefined && this.#options.flaw !== 'repeated') return known;
     const done = this.#objects.perform(this.#options.workload.model, invocation);
-    this.#answers.set(name, done);
+    this.#responses.set(name, done);
     return done;
   }
 
-  async #ask(perform: () => Done): Promise<Attempted> {
+  async #send(perform: () => Done): Promise<AttemptOutcome> {
     const { inSessions = false } = this.#options.workload;
     // Clients with sessions retry lost requests, so they tolerate more losses.
     const lossRate = this.#options.lossRate ?? (inSessions ? 10 * LOSS_RATE : LOSS_RATE);
@@ -164,7 +168,7 @@ class LossyStore {
   }
 }
 
-function toCompletion(ended: Attempted): Completion {
+function toCompletion(ended: AttemptOutcome): Completion {
   if (ended.type === 'refused') return { type: 'fail', error: ended.error };
   if (ended.type !== 'ok') return { type: 'info', error: ended.error };
   const value: Json = ended.value;

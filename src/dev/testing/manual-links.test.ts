@@ -1,30 +1,30 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { manualPages } from './manual.ts';
+import { listManualPages } from './manual.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const NO_SOURCES = ['node_modules', 'dist', 'results', '.git'];
 const KIB = 1024;
 
-function pagesIn(folder: string): string[] {
+function listPages(folder: string): string[] {
   return readdirSync(path.join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const name = path.join(folder, entry.name);
-    if (entry.isDirectory()) return NO_SOURCES.includes(entry.name) ? [] : pagesIn(name);
+    if (entry.isDirectory()) return NO_SOURCES.includes(entry.name) ? [] : listPages(name);
     return name.endsWith('.md') ? [name] : [];
   });
 }
 
 /** Removes code blocks, in which brackets are not links and `#` starts no heading. */
-const proseOf = (text: string): string => text.replaceAll(/^```[\s\S]*?^```$/gm, '');
-const textOf = (page: string): string => proseOf(readFileSync(path.join(ROOT, page), 'utf8'));
+const stripCode = (text: string): string => text.replaceAll(/^```[\s\S]*?^```$/gm, '');
+const readProse = (page: string): string => stripCode(readFileSync(path.join(ROOT, page), 'utf8'));
 
 /** Computes anchors as GitHub does: the second of two equal headings gets `-1`. */
-function anchorsOf(text: string): string[] {
+function listAnchors(text: string): string[] {
   const seen = new Map<string, number>();
   return Array.from(text.matchAll(/^#{1,6} +(.+)$/gm), ([, heading = '']) => {
-    const words = heading.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1').toLowerCase();
-    const slug = words.replaceAll(/[^\p{L}\p{N}\s_-]/gu, '').replaceAll(' ', '-');
+    const title = heading.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1').toLowerCase();
+    const slug = title.replaceAll(/[^\p{L}\p{N}\s_-]/gu, '').replaceAll(' ', '-');
     const count = seen.get(slug) ?? 0;
     seen.set(slug, count + 1);
     return count === 0 ? slug : `${slug}-${count}`;
@@ -32,12 +32,12 @@ function anchorsOf(text: string): string[] {
 }
 
 /** Returns the links of a page whose file or heading does not exist. */
-function brokenLinks(
+function findBrokenLinks(
   page: string,
   text: string,
-  anchors = (target: string): string[] => anchorsOf(textOf(target)),
+  anchors = (target: string): string[] => listAnchors(readProse(target)),
 ): string[] {
-  const links = proseOf(text)
+  const links = stripCode(text)
     .replaceAll(/`[^`\n]*`/g, '')
     .matchAll(/\]\(([^)\s]+)\)/g);
   return Array.from(links, ([, link = '']) => link)
@@ -51,28 +51,28 @@ function brokenLinks(
 }
 
 // This is the only file in `results/` that belongs to the project.
-const pages = pagesIn('.').concat('results/README.md');
+const pages = listPages('.').concat('results/README.md');
 
 test('the link check covers every page of the project', () => {
-  expect(pages).toEqual(expect.arrayContaining(['CHANGELOG.md', ...manualPages()]));
+  expect(pages).toEqual(expect.arrayContaining(['CHANGELOG.md', ...listManualPages()]));
 });
 
 test.each(pages)('the links of %s lead to existing files and headings', (page) => {
-  expect(brokenLinks(page, readFileSync(path.join(ROOT, page), 'utf8'))).toEqual([]);
+  expect(findBrokenLinks(page, readFileSync(path.join(ROOT, page), 'utf8'))).toEqual([]);
 });
 
 test('the index of the manual links to every page', () => {
-  const index = textOf('docs/index.md');
-  const unlisted = manualPages()
+  const index = readProse('docs/index.md');
+  const unlisted = listManualPages()
     .filter((page) => page.startsWith('docs/') && page !== 'docs/index.md')
     .filter((page) => !index.includes(`(${path.relative('docs', page)})`));
   expect(unlisted).toEqual([]);
-  expect(textOf('README.md')).toContain('(docs/index.md');
+  expect(readProse('README.md')).toContain('(docs/index.md');
 });
 
 const GENERATED = ['docs/reference/commands.md', 'docs/reference/errors.md'];
 
-test.each(manualPages().filter((page) => !GENERATED.includes(page)))(
+test.each(listManualPages().filter((page) => !GENERATED.includes(page)))(
   '%s stays within its size limit',
   (page) => {
     const { size } = statSync(path.join(ROOT, page));
@@ -81,20 +81,20 @@ test.each(manualPages().filter((page) => !GENERATED.includes(page)))(
 );
 
 describe('the link check', () => {
-  const anchors = () => anchorsOf('# One `two`, three\n## Same\n## Same\n');
+  const anchors = () => listAnchors('# One `two`, three\n## Same\n## Same\n');
   test.each([
     ['[x](docs/nowhere.md)', 1],
     ['[x](README.md#four)', 1],
     ['[x](README.md#one-two-three) [x](#same-1)', 0],
     ['`[x](nowhere)` [x](https://example.org/nowhere)', 0],
   ])('counts the broken links in %s', (text, count) => {
-    expect(brokenLinks('README.md', text, anchors)).toHaveLength(count);
+    expect(findBrokenLinks('README.md', text, anchors)).toHaveLength(count);
   });
 });
 
 test.each(pages)('every project file that %s names exists', (page) => {
   const folders = 'src|checker|nemesis|workloads|docs';
-  const named = textOf(page).matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+)\``, 'g'));
+  const named = readProse(page).matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+)\``, 'g'));
   const names = Array.from(named, ([, name = '']) => name);
   expect(names.filter((name) => !existsSync(path.join(ROOT, name)))).toEqual([]);
 });

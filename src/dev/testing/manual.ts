@@ -4,7 +4,7 @@ import path from 'node:path';
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 
 /** A fenced code block of a manual page. */
-export interface Block {
+export interface CodeBlock {
   /** The path of the page from the repository root. */
   readonly page: string;
   /** The first line of the block, counted from 1. */
@@ -19,12 +19,12 @@ export interface Block {
 }
 
 /** Lists the README, the manual and the checker's README, by path from the repository root. */
-export function manualPages(root: string = ROOT): readonly string[] {
+export function listManualPages(root: string = ROOT): readonly string[] {
   const docs = globSync('docs/**/*.md', { cwd: root });
   return ['README.md', ...docs.toSorted(), 'checker/README.md'];
 }
 
-export function blocksOf(page: string, root: string = ROOT): readonly Block[] {
+export function readCodeBlocks(page: string, root: string = ROOT): readonly CodeBlock[] {
   const text = readFileSync(path.join(root, page), 'utf8');
   let end = 0;
   return Array.from(text.matchAll(/^```(\S+)?(?: +(\S+))?\n([\s\S]*?)^```$/gm), (match) => {
@@ -45,9 +45,9 @@ export function blocksOf(page: string, root: string = ROOT): readonly Block[] {
 /**
  * Returns the content of the code block with this file name, which must be unique in the manual.
  */
-export function shownFile(name: string, root: string = ROOT): string {
-  const found = manualPages(root)
-    .flatMap((page) => blocksOf(page, root))
+export function readManualFile(name: string, root: string = ROOT): string {
+  const found = listManualPages(root)
+    .flatMap((page) => readCodeBlocks(page, root))
     .filter(({ file }) => file === name);
   const [block] = found;
   if (block === undefined || found.length > 1) {

@@ -9,7 +9,7 @@ export function replaceBlock(page: string, name: string, inside: string): string
  * Formats a Markdown table without padding, which would make up most of a page with long cells. The
  * first row is the header.
  */
-export function table([head = [], ...rows]: readonly (readonly string[])[]): string {
+export function formatMarkdownTable([head = [], ...rows]: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   const lines = [head, head.map(() => '---'), ...rows].map(line);
   return ['<!-- prettier-ignore -->', ...lines].join('\n');

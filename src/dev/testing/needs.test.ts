@@ -15,9 +15,9 @@ test('GONG_REQUIRE makes the named dependencies required, and rejects an unknown
 test('an unreachable Docker engine is a visible skip, or a failure if GONG_REQUIRE names it', async () => {
   vi.stubEnv('DOCKER_HOST', 'unix:///nowhere/docker.sock');
   vi.stubEnv('GONG_REQUIRE', 'corpus');
-  const said: string[] = [];
-  expect(await isPresent('docker', (line) => said.push(line))).toBe(false);
-  expect(said.join()).toMatch(/SKIPPED.*\/nowhere\/docker\.sock/);
+  const logged: string[] = [];
+  expect(await isPresent('docker', (line) => logged.push(line))).toBe(false);
+  expect(logged.join()).toMatch(/SKIPPED.*\/nowhere\/docker\.sock/);
   vi.stubEnv('GONG_REQUIRE', 'corpus,docker');
   await expect(isPresent('docker', () => {})).rejects.toThrow(/GONG_REQUIRE names docker/);
 });

@@ -8,7 +8,7 @@ import { PROGRAMS } from '../../targets/install/catalog.ts';
 import { findProgram } from '../../targets/install/find.ts';
 
 /** An external dependency of tests. Tests that need a missing one are skipped. */
-export type Need =
+export type TestDependency =
   | 'corpus'
   | 'cases'
   | 'etcd'
@@ -39,7 +39,9 @@ export function chromiumPath(): string | undefined {
   return folders.map((folder) => join(folder, 'chromium')).find((file) => existsSync(file));
 }
 
-const PROBES: Readonly<Record<Need, () => string | undefined | Promise<string | undefined>>> = {
+const PROBES: Readonly<
+  Record<TestDependency, () => string | undefined | Promise<string | undefined>>
+> = {
   corpus: () => (existsSync(`${CORPUS}index.json`) ? undefined : `${CORPUS} does not exist`),
   cases: () => (existsSync(CASES) ? undefined : `${CASES} does not exist`),
   etcd: () =>
@@ -63,7 +65,7 @@ const PROBES: Readonly<Record<Need, () => string | undefined | Promise<string | 
 };
 
 /** Returns the reason why a dependency is unavailable, or undefined if it is available. */
-export async function whyMissing(need: Need): Promise<string | undefined> {
+export async function whyMissing(need: TestDependency): Promise<string | undefined> {
   return PROBES[need]();
 }
 
@@ -73,26 +75,32 @@ export async function whyMissing(need: Need): Promise<string | undefined> {
  *
  * @throws if the list has an unknown name, which would silently require nothing
  */
-export function isRequired(need: Need, list: string = process.env['GONG_REQUIRE'] ?? ''): boolean {
-  const words = list.split(',').filter((word) => word !== '');
-  const unknown = words.find((word) => !Object.hasOwn(PROBES, word));
+export function isRequired(
+  need: TestDependency,
+  list: string = process.env['GONG_REQUIRE'] ?? '',
+): boolean {
+  const names = list.split(',').filter((word) => word !== '');
+  const unknown = names.find((word) => !Object.hasOwn(PROBES, word));
   if (unknown !== undefined) {
     throw new Error(
       `GONG_REQUIRE has the unknown name ${unknown}; valid names are ${Object.keys(PROBES).join(', ')}`,
     );
   }
-  return words.includes(need);
+  return names.includes(need);
 }
 
 /**
  * Returns whether a dependency is available. Logs the skip if it is not, or throws if it is
  * required.
  */
-export async function isPresent(need: Need, say: (line: string) => void): Promise<boolean> {
+export async function isPresent(
+  need: TestDependency,
+  log: (line: string) => void,
+): Promise<boolean> {
   const why = await whyMissing(need);
   if (why === undefined) return true;
   if (isRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
-  say(`SKIPPED: ${why}`);
+  log(`SKIPPED: ${why}`);
   return false;
 }
 

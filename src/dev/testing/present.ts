@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { isRequired, type Need, whyMissing } from './needs.ts';
+import { isRequired, type TestDependency, whyMissing } from './needs.ts';
 
 /**
  * Returns whether a dependency of a test file is available:
@@ -11,7 +11,7 @@ import { isRequired, type Need, whyMissing } from './needs.ts';
  *
  * If it is missing, an extra test reports the reason: skipped, or failed under `GONG_REQUIRE`.
  */
-export async function present(need: Need): Promise<boolean> {
+export async function present(need: TestDependency): Promise<boolean> {
   const why = await whyMissing(need);
   if (why === undefined) return true;
   // Only a test that skips itself can give a reason.

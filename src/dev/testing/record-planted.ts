@@ -3,7 +3,7 @@ import { workloads } from '../../../workloads/index.ts';
 import type { Invocation } from '../../contracts/client.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { callOf, completionOf } from '../../raft/client/calls.ts';
+import { toStoreCall, responseToCompletion } from '../../raft/client/calls.ts';
 import { type Session, Store } from '../../targets/planted/store.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
@@ -33,14 +33,14 @@ export async function recordPlanted(run: {
     session: Session,
   ): Promise<void> => {
     const stamped = () => ({ index: events.length, time: events.length, process, ...invocation });
-    const call = callOf(workload.model, invocation);
+    const call = toStoreCall(workload.model, invocation);
     assert(call?.type === 'command' && call.command.type === 'txn', 'it is a transaction');
     events.push({ ...stamped(), type: 'invoke' });
-    const told = await store.transact(call.command, session);
+    const result = await store.transact(call.command, session);
     const completion =
-      told === undefined
+      result === undefined
         ? ({ type: 'fail', error: 'aborted' } as const)
-        : completionOf(workload.model, invocation, { ...told, served: {} });
+        : responseToCompletion(workload.model, invocation, { ...result, served: {} });
     events.push({ ...stamped(), ...completion });
     generator.completed?.(process, invocation, completion);
   };
@@ -57,6 +57,6 @@ export async function recordPlanted(run: {
 }
 
 /** Formats events as the content of a `history.jsonl`. */
-export function linesOf(events: readonly HistoryEvent[]): string {
+export function formatJsonLines(events: readonly HistoryEvent[]): string {
   return events.map((event) => `${JSON.stringify(event)}\n`).join('');
 }

@@ -1,6 +1,6 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { UserError } from '../../lib/user-error.ts';
-import { MANIFEST, type SampleParts, sampleRun } from '../../report/testing/sample-run.ts';
+import { MANIFEST, type SampleOptions, sampleRun } from '../../report/testing/sample-run.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import { exitOfProcess } from '../../lib/exit-codes.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
@@ -14,7 +14,7 @@ const BROKEN = {
   kept: false,
 };
 
-interface Script extends SampleParts {
+interface Script extends SampleOptions {
   /** The exit code of `gong run`. */
   readonly exit: number;
   /** The target promises no more than stale reads. */

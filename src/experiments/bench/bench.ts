@@ -1,18 +1,18 @@
-import { Tally } from '../../analysis/statistics/operation-counts.ts';
-import type { Figures } from './load/figures.ts';
+import { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
+import type { Measurement } from './load/measurement.ts';
 import type { Knee } from './load/knee.ts';
 import { TIMEOUT_NS } from './load/ledger.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { openRunDir, type Parts, runAndJudge } from '../run/run.ts';
+import { openRunDir, type RunContext, runAndJudge } from '../run/run.ts';
 import { describeDefect } from '../run/text.ts';
 import type { RunView } from '../run/view.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
 import { measureAll } from './measure-all.ts';
-import { report } from './report.ts';
+import { reportBench } from './report.ts';
 import { describeBench, describeStep } from './text.ts';
 
 const SUITE = 'bench';
@@ -21,7 +21,7 @@ const log = (text: string): void => void process.stderr.write(text);
 
 /** The progress of the checked clients is not shown, since they only accompany the load. */
 const VIEW: RunView = {
-  say: log,
+  print: log,
   progress: () => {},
   stage(stage) {
     if (stage === 'up') log('starting the cluster\n');
@@ -30,13 +30,13 @@ const VIEW: RunView = {
 };
 
 /** Runs `gong bench`: measures throughput and latency, and checks linearizability. */
-export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
+export async function runBench(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
-  const plan = describeDefect(run, argv) + coloured(describeBench(config), process.stderr);
+  const plan = describeDefect(run, argv) + formatForTerminal(describeBench(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
-    if (flags.json === true) process.stdout.write(`${JSON.stringify(settingsOf(config))}\n`);
+    if (flags.json === true) process.stdout.write(`${JSON.stringify(manifestSettings(config))}\n`);
     return EXIT.pass;
   }
   using signals = onSignals(
@@ -48,25 +48,25 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     argv,
     startedAt: new Date(),
     suite: SUITE,
-    settings: settingsOf(config),
+    settings: manifestSettings(config),
   });
   log(plan);
   const clock = systemClock();
-  const figures: Figures[] = [];
+  const figures: Measurement[] = [];
   const knees: Knee[] = [];
   const load = {
     config,
     paths,
     clock,
     log,
-    unmeasured: new Tally(TIMEOUT_NS),
-    onFigures(one: Figures) {
+    unmeasured: new OperationCounter(TIMEOUT_NS),
+    onFigures(one: Measurement) {
       figures.push(one);
       log(describeStep(one));
     },
     onKnee: (knee: Knee) => void knees.push(knee),
   };
-  const parts: Parts = {
+  const runOptions: RunContext = {
     config: run,
     paths,
     signals,
@@ -77,18 +77,18 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
       beside: (cluster, signal) => measureAll(load, cluster, signal),
     },
   };
-  const outcome = await runAndJudge(parts);
+  const outcome = await runAndJudge(runOptions);
   const measured = {
     figures,
     knees,
     unmeasured: load.unmeasured.counts(),
     canaries: config.canaryCounts(),
   };
-  return await report({ ...parts, flags, bench: config, outcome, measured });
+  return await reportBench({ ...runOptions, flags, bench: config, outcome, measured });
 }
 
 /** Returns the benchmark settings that the manifest records in addition to the run flags. */
-function settingsOf(config: BenchConfig): Manifest['config'] {
+function manifestSettings(config: BenchConfig): Manifest['config'] {
   const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   return {
     duration: `${measuredMs}ms`,

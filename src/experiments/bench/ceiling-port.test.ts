@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { claimPorts, layOut, portsFrom } from '../../clusters/local/ports.ts';
+import { claimPorts, assignPorts, portsFrom } from '../../clusters/local/ports.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { ceilingPort, claimCeilingPort } from './ceiling-port.ts';
 
 test.each([2, 3, 5])('with %i nodes the bare server takes the port of an unused link', (count) => {
   const nodes = Array.from({ length: count }, (_, i) => nodeId(`n${i + 1}`));
-  const { links } = layOut(nodes, portsFrom(7100, count));
+  const { links } = assignPorts(nodes, portsFrom(7100, count));
   expect(links.map(({ port }) => port)).toContain(ceilingPort(7100, count));
 });
 

@@ -1,4 +1,4 @@
-import { describeHolder } from '../../clusters/local/port-holder.ts';
+import { describePortOwner } from '../../clusters/local/port-owner.ts';
 import { bindError, type ClaimedPorts, claimPorts, portCount } from '../../clusters/local/ports.ts';
 import { UserError } from '../../lib/user-error.ts';
 
@@ -20,12 +20,12 @@ export async function claimCeilingPort(
   const port = ceilingPort(basePort, nodes);
   const cause = await bindError(port);
   if (cause === undefined) return { ports: [port], [Symbol.asyncDispose]: async () => {} };
-  const holder = await describeHolder(port);
+  const owner = await describePortOwner(port);
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E541',
     what: `port ${port} for the bare HTTP server is in use`,
-    why: holder === undefined ? cause.message : `port ${port} is used by ${holder}`,
+    why: owner === undefined ? cause.message : `port ${port} is used by ${owner}`,
     fix: 'stop that process, or pass another --base-port, or pass --no-ceiling',
     cause,
   });

@@ -75,14 +75,15 @@ test('canary clients start operations together, and rarely during a measurement'
   const { run, onCounting } = await readBenchConfig(FLAGS);
   const options = { keyOps: 200, concurrency: 2, values: undefined };
   const generator = run.workload.generator(options, makeRandom(1));
-  const ask = (client: number, nowNs: number) => generator.next({ process: client, client, nowNs });
-  expect(ask(0, 5).type).toBe('invoke');
-  expect(ask(1, 7).type).toBe('invoke');
-  expect(ask(0, 9)).toEqual({ type: 'wait', untilNs: 25e6, orCompletion: false });
-  expect(ask(0, 25e6).type).toBe('invoke');
+  const draw = (client: number, nowNs: number) =>
+    generator.next({ process: client, client, nowNs });
+  expect(draw(0, 5).type).toBe('invoke');
+  expect(draw(1, 7).type).toBe('invoke');
+  expect(draw(0, 9)).toEqual({ type: 'wait', untilNs: 25e6, orCompletion: false });
+  expect(draw(0, 25e6).type).toBe('invoke');
   onCounting(true);
-  expect(ask(1, 25e6)).toMatchObject({ untilNs: 1000e6 });
-  expect(ask(1, 1000e6).type).toBe('invoke');
+  expect(draw(1, 25e6)).toMatchObject({ untilNs: 1000e6 });
+  expect(draw(1, 1000e6).type).toBe('invoke');
   onCounting(false);
-  expect(ask(1, 1025e6).type).toBe('invoke');
+  expect(draw(1, 1025e6).type).toBe('invoke');
 });

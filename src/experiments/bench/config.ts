@@ -1,19 +1,27 @@
-import { type OperationCounts, Tally } from '../../analysis/statistics/operation-counts.ts';
+import {
+  type OperationCounts,
+  OperationCounter,
+} from '../../analysis/statistics/operation-counts.ts';
 import { type Distribution, DISTRIBUTIONS } from './load/keys.ts';
-import { type Bound, QUANTILES } from './load/knee.ts';
-import type { Data, Operation } from './load/operations.ts';
+import { type LatencyBound, QUANTILES } from './load/knee.ts';
+import type { Dataset, BenchOperation } from './load/operations.ts';
 import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatSize, parseSize } from '../../lib/size.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, integerFlag, oneOf, rateFlag } from '../run/flag-values.ts';
+import {
+  parseDurationFlag,
+  parseIntegerFlag,
+  requireOneOf,
+  parseRateFlag,
+} from '../run/flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
 import { applyServerSettings } from '../run/server-settings.ts';
-import { USUAL_FLAGS } from '../run/defaults.ts';
+import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
-import { CANARY_CLIENTS, canariesOf } from './canaries.ts';
-import { maxErrorRateFlag } from './error-rate.ts';
-import { operationsFlag } from './operations-flag.ts';
+import { CANARY_CLIENTS, createCanaryWorkload } from './canaries.ts';
+import { parseMaxErrorRate } from './error-rate.ts';
+import { parseOperations } from './operations-flag.ts';
 
 /** The parsed command-line flags of `gong bench`. */
 export interface BenchFlags {
@@ -50,12 +58,12 @@ export interface BenchConfig {
   readonly onCounting: (isCounting: boolean) => void;
   /** Counts the operations that the canary clients have completed, excluding their final reads. */
   readonly canaryCounts: () => OperationCounts;
-  readonly operations: readonly Operation[];
+  readonly operations: readonly BenchOperation[];
   readonly connections: readonly number[];
-  readonly data: Data;
+  readonly data: Dataset;
   readonly measuredMs: number;
   readonly ratePerSecond: number | undefined;
-  readonly knee: Bound | undefined;
+  readonly knee: LatencyBound | undefined;
   /** A fraction from 0 to 1; see `checkErrorRate`. */
   readonly maxErrorRate: number;
   /** Whether to repeat the load on a bare HTTP server (HTTP targets in a closed loop only). */
@@ -64,7 +72,7 @@ export interface BenchConfig {
 
 const NODES_DEFAULT = '3';
 const LINES_WAIT_MS = 5000;
-const LADDER = '1,16,64';
+const DEFAULT_CONNECTIONS = '1,16,64';
 /** An open loop varies the rate, so it needs only one sufficiently large connection count. */
 const OPEN_LOOP_CONNECTIONS = '64';
 const MAX_ERROR_RATE = '5%';
@@ -73,7 +81,7 @@ const KNEE_MAX_ERROR_RATE = '0%';
 const KEYS_MAX = 50_000;
 const CONNECTIONS_MAX = 2000;
 const VALUE_BYTES_MAX = 2 ** 20;
-const UNDER_WAY_BYTES_MAX = 128 * 2 ** 20;
+const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
 
 /**
  * Validates all flags before anything starts.
@@ -82,24 +90,26 @@ const UNDER_WAY_BYTES_MAX = 128 * 2 ** 20;
  *   GONG-E312 (value size), GONG-E313 (knee), GONG-E315 (memory), GONG-E540 (error rate)
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
-  const runFlags = runFlagsOf(flags);
+  const runFlags = toRunFlags(flags);
   const planned = await readRunConfig(runFlags);
   const config = flags.dryRun === true ? planned : await applyServerSettings(planned, runFlags);
   const isOpen = flags.rate !== undefined || flags.knee !== undefined;
-  const connections = (flags.connections ?? (isOpen ? OPEN_LOOP_CONNECTIONS : LADDER))
+  const connections = (flags.connections ?? (isOpen ? OPEN_LOOP_CONNECTIONS : DEFAULT_CONNECTIONS))
     .split(',')
-    .map((text) => integerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }));
-  const valueBytes = valueSizeFlag(flags.valueSize);
-  const maxErrorRate = maxErrorRateFlag(
+    .map((text) =>
+      parseIntegerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }),
+    );
+  const valueBytes = parseValueSize(flags.valueSize);
+  const maxErrorRate = parseMaxErrorRate(
     flags.maxErrorRate ?? (flags.knee === undefined ? MAX_ERROR_RATE : KNEE_MAX_ERROR_RATE),
   );
-  const canaries = new Tally(config.limits.operationNs ?? DEFAULT_LIMITS.operationNs);
+  const canaries = new OperationCounter(config.limits.operationNs ?? DEFAULT_LIMITS.operationNs);
   let isCounting = false;
   requireMemory(valueBytes, Math.max(...connections));
   return {
     run: {
       ...config,
-      workload: canariesOf(config.workload, () => isCounting, canaries),
+      workload: createCanaryWorkload(config.workload, () => isCounting, canaries),
       hasDirectLinks: true,
       linesWaitMs: LINES_WAIT_MS,
       isMeasuring: () => isCounting,
@@ -107,22 +117,22 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     onCounting: (is) => (isCounting = is),
     canaryCounts: () => canaries.counts(),
     runFlags,
-    operations: operationsFlag(flags.operations, config),
+    operations: parseOperations(flags.operations, config),
     connections: [...new Set(connections)],
     data: {
-      keys: integerFlag('--keys', flags.keys, { min: 1, max: KEYS_MAX }),
-      distribution: distributionFlag(flags.distribution),
+      keys: parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEYS_MAX }),
+      distribution: parseDistribution(flags.distribution),
       valueBytes,
     },
-    measuredMs: durationFlag('--duration', flags.duration) / 1e6,
-    ratePerSecond: flags.rate === undefined ? undefined : rateFlag('--rate', flags.rate),
-    knee: flags.knee === undefined ? undefined : { ...kneeFlag(flags.knee), maxErrorRate },
+    measuredMs: parseDurationFlag('--duration', flags.duration) / 1e6,
+    ratePerSecond: flags.rate === undefined ? undefined : parseRateFlag('--rate', flags.rate),
+    knee: flags.knee === undefined ? undefined : { ...parseKneeBound(flags.knee), maxErrorRate },
     maxErrorRate,
     hasCeiling: flags.ceiling && !isOpen && config.target.requests !== undefined,
   };
 }
 
-function runFlagsOf(flags: BenchFlags): RunFlags {
+function toRunFlags(flags: BenchFlags): RunFlags {
   const { target, endpoints, nodes, defect, readMode, basePort, seed, set, resultsDir } = flags;
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
@@ -131,7 +141,7 @@ function runFlagsOf(flags: BenchFlags): RunFlags {
   const given = { defect, endpoints, readMode, basePort, seed };
   const present = Object.entries(given).filter(([, value]) => value !== undefined);
   return {
-    ...USUAL_FLAGS,
+    ...DEFAULT_RUN_FLAGS,
     ...Object.fromEntries(present),
     ...(isCounted ? (nodes === undefined ? {} : { nodes }) : { nodes: NODES_DEFAULT }),
     target,
@@ -141,12 +151,12 @@ function runFlagsOf(flags: BenchFlags): RunFlags {
   };
 }
 
-function distributionFlag(text: string): Distribution {
-  oneOf('--distribution', text, DISTRIBUTIONS);
+function parseDistribution(text: string): Distribution {
+  requireOneOf('--distribution', text, DISTRIBUTIONS);
   return DISTRIBUTIONS.find((one) => one === text) ?? 'uniform';
 }
 
-function valueSizeFlag(text: string): number {
+function parseValueSize(text: string): number {
   const bytes = parseSize(text);
   if (bytes !== undefined && bytes >= 1 && bytes <= VALUE_BYTES_MAX) return bytes;
   throw usageError({
@@ -159,16 +169,16 @@ function valueSizeFlag(text: string): number {
 
 /** Limits memory use: each connection has one value in flight, which the load generator copies. */
 function requireMemory(valueBytes: number, connections: number): void {
-  if (valueBytes * connections <= UNDER_WAY_BYTES_MAX) return;
+  if (valueBytes * connections <= IN_FLIGHT_BYTES_MAX) return;
   throw usageError({
     code: 'GONG-E315',
     what: `${connections} connections with values of ${formatSize(valueBytes)} need too much memory`,
-    why: `more than ${formatSize(UNDER_WAY_BYTES_MAX)} would be in flight at once`,
+    why: `more than ${formatSize(IN_FLIGHT_BYTES_MAX)} would be in flight at once`,
     fix: 'use fewer --connections, or a smaller --value-size',
   });
 }
 
-function kneeFlag(text: string): Omit<Bound, 'maxErrorRate'> {
+function parseKneeBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {
   const [, word, limit = ''] = /^\s*(\w+)\s*<\s*(\S+)\s*$/.exec(text) ?? [];
   const quantile = QUANTILES.find((one) => one === word);
   const limitNs = parseDuration(limit) ?? 0;

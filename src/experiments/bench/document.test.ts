@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { figuresWith, NONE, withErrors } from './load/testing/figures.ts';
-import { type BenchJson, csvOf } from './document.ts';
+import { makeMeasurement, EMPTY_COUNTS, withErrors } from './load/testing/figures.ts';
+import { type BenchJson, formatBenchCsv } from './document.ts';
 import { describeMeasured, describeStep } from './text.ts';
 
-const NOTHING = { figures: [], knees: [], unmeasured: NONE, canaries: NONE };
+const NOTHING = { figures: [], knees: [], unmeasured: EMPTY_COUNTS, canaries: EMPTY_COUNTS };
 
 const JSON_OF_TWO: BenchJson = {
   ...NOTHING,
@@ -22,11 +22,11 @@ const JSON_OF_TWO: BenchJson = {
   distribution: 'uniform',
   valueBytes: 100,
   verdict: { valid: true, completed: 5 },
-  figures: [figuresWith(), figuresWith({ operation: '=1+1', ceilingPerSecond: null })],
+  figures: [makeMeasurement(), makeMeasurement({ operation: '=1+1', ceilingPerSecond: null })],
 };
 
 test('bench.csv has one row per measurement and escapes spreadsheet formulas', () => {
-  const [header = '', first = '', second = ''] = csvOf(JSON_OF_TWO).split('\n');
+  const [header = '', first = '', second = ''] = formatBenchCsv(JSON_OF_TWO).split('\n');
   expect(header).toMatch(/^operation,connections,.*n1_cores,n1_memory,generator_cores/);
   expect(first).toMatch(/^write,16,,1000\.00,2000\.00,1\.000,/);
   expect(second).toMatch(/^'=1\+1,/);
@@ -37,8 +37,8 @@ test('the bench summary shows the share of the baseline and names the bottleneck
   const text = describeMeasured({
     ...NOTHING,
     figures: [
-      figuresWith({ limit: { type: 'server', node: 'n2' }, ...withErrors(3) }),
-      figuresWith({ operation: 'read', othersCores: 1.2 }),
+      makeMeasurement({ limit: { type: 'server', node: 'n2' }, ...withErrors(3) }),
+      makeMeasurement({ operation: 'read', othersCores: 1.2 }),
     ],
   });
   expect(text).toMatch(/^operation .* of it .*\nwrite +16 +1000 +2000 +50 %/);
@@ -49,25 +49,25 @@ test('the bench summary shows the share of the baseline and names the bottleneck
 });
 
 test('the table, the progress line and bench.csv show the error rate beside the latency', () => {
-  const one = figuresWith(withErrors(20));
+  const one = makeMeasurement(withErrors(20));
   const text = describeMeasured({ ...NOTHING, figures: [one] });
   expect(text).toMatch(/max ms +started +errors +error rate .*\n.* 1\.00 +1000 +20 +2 % /);
   expect(text).toMatch(/^ +20 failed: HTTP 503$/m);
   expect(describeStep(one)).toContain('error rate 2 %');
-  expect(csvOf({ ...JSON_OF_TWO, figures: [one] })).toMatch(
+  expect(formatBenchCsv({ ...JSON_OF_TWO, figures: [one] })).toMatch(
     /,started,succeeded,failed,unanswered,error_rate,error_kinds\n.*,1000,980,20,0,0\.020000,20 failed: HTTP 503\n/,
   );
 });
 
 test('the reported maximum latency includes operations that timed out', () => {
   const timeouts = withErrors(2, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
-  expect(describeMeasured({ ...NOTHING, figures: [figuresWith(timeouts)] })).toMatch(
+  expect(describeMeasured({ ...NOTHING, figures: [makeMeasurement(timeouts)] })).toMatch(
     / >10000 +1000 /,
   );
 });
 
 test('a knee search that failed on errors reports errors, not latency', () => {
-  const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
+  const figures = [makeMeasurement({ ...withErrors(20), askedPerSecond: 100 })];
   const found = { keptPerSecond: null, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
   const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
   const text = describeMeasured({ ...NOTHING, figures, knees });
@@ -76,7 +76,7 @@ test('a knee search that failed on errors reports errors, not latency', () => {
 });
 
 test('an open loop that fell behind is reported as a backlog', () => {
-  const figures = [figuresWith({ askedPerSecond: 200, perSecond: 80 })];
+  const figures = [makeMeasurement({ askedPerSecond: 200, perSecond: 80 })];
   expect(describeMeasured({ ...NOTHING, figures })).toMatch(/^limit .*backlog/m);
 });
 

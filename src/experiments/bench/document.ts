@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { Figures } from './load/figures.ts';
+import type { Measurement } from './load/measurement.ts';
 import type { Knee } from './load/knee.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { textCell } from '../../report/csv-cells.ts';
@@ -8,15 +8,15 @@ import type { GateFailure } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { writeJson, writeWhole } from '../../results/whole-file.ts';
+import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { BenchConfig } from './config.ts';
 
 export const BENCH_SCHEMA = 1;
 
 /** The results collected so far. */
-export interface Measured {
-  readonly figures: readonly Figures[];
+export interface BenchResults {
+  readonly figures: readonly Measurement[];
   readonly knees: readonly Knee[];
   /** The operations outside any measurement: initial writes, response samples and the warm-up. */
   readonly unmeasured: OperationCounts;
@@ -25,7 +25,7 @@ export interface Measured {
 }
 
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
-export interface BenchJson extends Measured {
+export interface BenchJson extends BenchResults {
   readonly schema: typeof BENCH_SCHEMA;
   readonly exit: ExitCode;
   readonly meaning: string;
@@ -50,7 +50,7 @@ export interface BenchJson extends Measured {
 
 export function benchJson(
   { run, data, maxErrorRate }: BenchConfig,
-  measured: Measured,
+  measured: BenchResults,
   ended: {
     readonly exit: ExitCode;
     readonly interrupted: boolean;
@@ -85,7 +85,7 @@ const QUANTILES = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 /** Writes `bench.json` and `bench.csv`. @throws UserError (`infrastructure`, GONG-E041) */
 export async function saveBench({ benchJson, benchCsv }: RunPaths, json: BenchJson): Promise<void> {
   await writeJson(benchJson, json);
-  await writeWhole(benchCsv, csvOf(json));
+  await writeAtomically(benchCsv, formatBenchCsv(json));
 }
 
 const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
@@ -94,7 +94,7 @@ const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
  * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because
  * programs may read columns by position.
  */
-export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
+export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): string {
   const nodes = Object.keys(figures[0]?.nodes ?? {});
   const mark = plantedBug === null ? [] : ['planted_bug'];
   const header = [
@@ -119,17 +119,17 @@ export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
     return [
       textCell(one.operation),
       String(one.connections),
-      digits(one.askedPerSecond),
-      digits(one.perSecond),
-      digits(one.ceilingPerSecond),
+      formatDecimal(one.askedPerSecond),
+      formatDecimal(one.perSecond),
+      formatDecimal(one.ceilingPerSecond),
       ...QUANTILES.map((name) =>
         one.latency.count === 0 ? '' : (one.latency[`${name}Ns`] / 1e6).toFixed(3),
       ),
       String(one.errors),
-      digits(one.writesPerSync),
+      formatDecimal(one.writesPerSync),
       one.limit.type,
       String(verdict?.valid ?? ''),
-      ...used.flatMap((use) => [digits(use?.cores), String(use?.memoryBytes ?? '')]),
+      ...used.flatMap((use) => [formatDecimal(use?.cores), String(use?.memoryBytes ?? '')]),
       ...(plantedBug === null ? [] : [textCell(plantedBug)]),
       ...COUNTS.map((name) => String(one[name])),
       one.errorRate.toFixed(6),
@@ -141,6 +141,6 @@ export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
   return stringify([header, ...rows]);
 }
 
-function digits(value: number | null | undefined): string {
+function formatDecimal(value: number | null | undefined): string {
   return value?.toFixed(2) ?? '';
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Figures } from './load/figures.ts';
-import { figuresWith, NONE, withErrors } from './load/testing/figures.ts';
-import { checkErrorRate, maxErrorRateFlag } from './error-rate.ts';
+import type { Measurement } from './load/measurement.ts';
+import { makeMeasurement, EMPTY_COUNTS, withErrors } from './load/testing/figures.ts';
+import { checkErrorRate, parseMaxErrorRate } from './error-rate.ts';
 
-const NOTHING = { figures: [], knees: [], unmeasured: NONE, canaries: NONE };
+const NOTHING = { figures: [], knees: [], unmeasured: EMPTY_COUNTS, canaries: EMPTY_COUNTS };
 
-test.each<[string, Partial<Figures>, boolean]>([
+test.each<[string, Partial<Measurement>, boolean]>([
   ['an error rate at the limit', withErrors(50), false],
   ['an error rate above the limit', withErrors(51), true],
   ['unanswered operations', withErrors(51, { outcome: 'unanswered' }), true],
@@ -17,7 +17,7 @@ test.each<[string, Partial<Figures>, boolean]>([
 ])(
   'the error-rate gate decides correctly if one of two measurements has %s',
   (_, change, fails) => {
-    const figures = [figuresWith(), figuresWith(change)];
+    const figures = [makeMeasurement(), makeMeasurement(change)];
     const failure = checkErrorRate(
       { ...NOTHING, figures },
       { maxErrorRate: 0.05, isKneeSearch: false },
@@ -32,7 +32,7 @@ test.each([
 ])(
   'errors fail a knee search only if no rate met the bound (best rate: %s)',
   (keptPerSecond, gate) => {
-    const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
+    const figures = [makeMeasurement({ ...withErrors(20), askedPerSecond: 100 })];
     const found = { keptPerSecond, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
     const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
     const failure = checkErrorRate(
@@ -44,8 +44,8 @@ test.each([
 );
 
 test('--max-error-rate takes a percentage', () => {
-  expect(['0%', '0.5%', '100%'].map(maxErrorRateFlag)).toEqual([0, 0.005, 1]);
+  expect(['0%', '0.5%', '100%'].map(parseMaxErrorRate)).toEqual([0, 0.005, 1]);
   for (const text of ['5', '-1%', '101%', '']) {
-    expect(() => maxErrorRateFlag(text)).toThrow(expect.objectContaining({ code: 'GONG-E540' }));
+    expect(() => parseMaxErrorRate(text)).toThrow(expect.objectContaining({ code: 'GONG-E540' }));
   }
 });

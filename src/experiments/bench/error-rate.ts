@@ -1,13 +1,13 @@
-import { type Figures, hasTooManyErrors } from './load/figures.ts';
+import { type Measurement, hasTooManyErrors } from './load/measurement.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import { describeCounts } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { Measured } from './document.ts';
+import type { BenchResults } from './document.ts';
 import { describeMeasurement } from './text.ts';
 
 /** Parses a percentage such as `5%` into a fraction. @throws UserError (`usage`, GONG-E540) */
-export function maxErrorRateFlag(text: string): number {
+export function parseMaxErrorRate(text: string): number {
   const share = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
   if (share <= 1) return share;
   throw usageError({
@@ -26,10 +26,10 @@ export function maxErrorRateFlag(text: string): number {
  * @param maxErrorRate - a fraction from 0 to 1
  */
 export function checkErrorRate(
-  { figures, knees }: Measured,
+  { figures, knees }: BenchResults,
   { maxErrorRate, isKneeSearch }: { readonly maxErrorRate: number; readonly isKneeSearch: boolean },
 ): GateFailure | undefined {
-  const hasNoKnee = ({ operation, connections }: Figures): boolean =>
+  const hasNoKnee = ({ operation, connections }: Measurement): boolean =>
     knees.some(
       (knee) =>
         knee.operation === operation &&

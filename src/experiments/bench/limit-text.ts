@@ -1,25 +1,25 @@
-import { fellBehind, type Figures } from './load/figures.ts';
+import { fellBehind, type Measurement } from './load/measurement.ts';
 import { assertNever } from '../../lib/assert.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const OTHERS_CORES_MAX = 0.35;
 
 /** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
-export function describeLimits(figures: readonly Figures[]): readonly string[] {
-  const fastest = new Map<string, Figures>();
+export function describeLimits(figures: readonly Measurement[]): readonly string[] {
+  const fastest = new Map<string, Measurement>();
   for (const one of figures) {
     const known = fastest.get(one.operation);
     if (known === undefined || one.perSecond > known.perSecond) fastest.set(one.operation, one);
   }
   const operations = new Map<string, string[]>();
   for (const one of fastest.values()) {
-    const why = sentenceOn(one);
+    const why = explainLimit(one);
     operations.set(why, [...(operations.get(why) ?? []), one.operation]);
   }
   return Array.from(operations, ([why, names]) => `limit    ${names.join(', ')}: ${why}`);
 }
 
-function sentenceOn(figures: Figures): string {
+function explainLimit(figures: Measurement): string {
   const { limit, askedPerSecond } = figures;
   switch (limit.type) {
     case 'generator':
@@ -46,7 +46,7 @@ function sentenceOn(figures: Figures): string {
 }
 
 /** Returns a warning if other programs used a significant share of the CPU. */
-export function describeOthers(figures: readonly Figures[]): readonly string[] {
+export function describeOtherLoad(figures: readonly Measurement[]): readonly string[] {
   const most = Math.max(0, ...figures.map(({ othersCores }) => othersCores ?? 0));
   if (most <= OTHERS_CORES_MAX) return [];
   return [

@@ -1,11 +1,11 @@
-import { type Ceiling, startCeiling } from './load/ceiling.ts';
-import type { Tally } from '../../analysis/statistics/operation-counts.ts';
-import type { Figures } from './load/figures.ts';
+import { type CeilingServer, startCeiling } from './load/ceiling.ts';
+import type { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
+import type { Measurement } from './load/measurement.ts';
 import type { Knee } from './load/knee.ts';
-import { measureLadder } from './load/ladder.ts';
+import { measureMatrix } from './load/matrix.ts';
 import { LoadProcess } from './load/load-process.ts';
-import { answersOf, fill, type Prepared } from './load/prepare.ts';
-import { Store } from './load/store.ts';
+import { sampleResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
+import { BenchCluster } from './load/store.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
@@ -18,7 +18,7 @@ import type { BenchConfig } from './config.ts';
 export const LEAD_IN_MS = 300;
 
 /** The minimum run time of the canary clients, so that their verdict is meaningful. */
-const JUDGED_NS_MIN = 6 * SECOND;
+const CANARY_DURATION_NS_MIN = 6 * SECOND;
 
 export interface BenchLoad {
   readonly config: BenchConfig;
@@ -27,8 +27,8 @@ export interface BenchLoad {
   /** Prints a progress line. */
   readonly log: (text: string) => void;
   /** Counts the operations that belong to no measurement. */
-  readonly unmeasured: Tally;
-  readonly onFigures: (figures: Figures) => void;
+  readonly unmeasured: OperationCounter;
+  readonly onFigures: (figures: Measurement) => void;
   readonly onKnee: (knee: Knee) => void;
 }
 
@@ -40,19 +40,19 @@ export async function measureAll(
 ): Promise<void> {
   const { run, operations, data, connections, measuredMs, ratePerSecond, knee } = config;
   const beganNs = clock.now();
-  const store = new Store(run.target, cluster);
-  const prepared: Prepared = { store, operations, data, clock, signal, unmeasured };
+  const store = new BenchCluster(run.target, cluster);
+  const prepared: PrepareOptions = { store, operations, data, clock, signal, unmeasured };
   log(`writing ${data.keys} keys\n`);
-  await fill(prepared);
+  await populateKeys(prepared);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
   const ceiling = config.hasCeiling
-    ? await ceilingFor(prepared, { config, paths }, owned)
+    ? await startCeilingServer(prepared, { config, paths }, owned)
     : undefined;
   const sender = owned.use(new LoadProcess());
   await sender.ready;
   log('warming up\n');
-  await measureLadder({
+  await measureMatrix({
     ...prepared,
     sender,
     seed: run.seed,
@@ -66,15 +66,15 @@ export async function measureAll(
     onFigures,
     onKnee,
   });
-  await clock.sleep(Math.max(0, beganNs + JUDGED_NS_MIN - clock.now()), signal);
+  await clock.sleep(Math.max(0, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);
 }
 
-async function ceilingFor(
-  prepared: Prepared,
+async function startCeilingServer(
+  prepared: PrepareOptions,
   { config: { run }, paths: { logsDir } }: Pick<BenchLoad, 'config' | 'paths'>,
   owned: AsyncDisposableStack,
-): Promise<Ceiling | undefined> {
-  const answers = await answersOf(prepared);
+): Promise<CeilingServer | undefined> {
+  const answers = await sampleResponses(prepared);
   if (answers === undefined) return undefined;
   const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
   const port = defined(ports[0], 'the claimed port');

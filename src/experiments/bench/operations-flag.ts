@@ -1,19 +1,19 @@
-import type { Operation } from './load/operations.ts';
+import type { BenchOperation } from './load/operations.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { System } from '../run/system.ts';
+import type { SystemUnderTest } from '../run/system.ts';
 
 /** The models under which operations can be measured, in order of preference. */
 const REGISTERS = ['cas-register', 'register'];
 const TRANSACTIONS = ['multi-register'];
 
-type Kind = Pick<Operation, 'type' | 'readShare'> & {
+type OperationKind = Pick<BenchOperation, 'type' | 'readShare'> & {
   /** The functions that the target's clients must support. */
   readonly functions: readonly string[];
   readonly models: readonly string[];
 };
 
-const KINDS: ReadonlyMap<string, Kind> = new Map<string, Kind>([
+const KINDS: ReadonlyMap<string, OperationKind> = new Map<string, OperationKind>([
   ['write', { type: 'write', readShare: 0, functions: ['write'], models: REGISTERS }],
   ['read', { type: 'read', readShare: 1, functions: ['read', 'write'], models: REGISTERS }],
   ['cas', { type: 'cas', readShare: 0, functions: ['cas', 'write'], models: ['cas-register'] }],
@@ -26,21 +26,21 @@ const KINDS: ReadonlyMap<string, Kind> = new Map<string, Kind>([
  *
  * @throws UserError (`usage`): GONG-E310 if an operation is unknown, GONG-E311 if unsupported
  */
-export function operationsFlag(
+export function parseOperations(
   text: string,
-  { target, readMode, promise }: Pick<System, 'target' | 'readMode' | 'promise'>,
-): readonly Operation[] {
-  const words = text
+  { target, readMode, promise }: Pick<SystemUnderTest, 'target' | 'readMode' | 'promise'>,
+): readonly BenchOperation[] {
+  const names = text
     .split(',')
     .map((word) => word.trim())
     .flatMap((word) =>
       word === 'reads' ? target.readModes.map((mode) => `read:${mode}`) : [word],
     );
-  return [...new Set(words)].map((name) => {
+  return [...new Set(names)].map((name) => {
     const { kind, mode = readMode } = parse(name, target);
     const model = kind.models.find((one) => promise.models?.includes(one) ?? true);
     const missing = kind.functions.filter((f) => !target.functions.includes(f));
-    if (model === undefined || missing.length > 0) throw cannot(name, target, missing);
+    if (model === undefined || missing.length > 0) throw unsupportedError(name, target, missing);
     return { name, type: kind.type, readShare: kind.readShare, model, readMode: mode };
   });
 }
@@ -48,7 +48,7 @@ export function operationsFlag(
 function parse(
   name: string,
   target: Target,
-): { readonly kind: Kind; readonly mode?: string | undefined } {
+): { readonly kind: OperationKind; readonly mode?: string | undefined } {
   const [word = '', detail] = name.split(/:(.*)/);
   const kind = KINDS.get(word);
   if (kind !== undefined && detail === undefined) return { kind };
@@ -74,7 +74,7 @@ function parse(
   });
 }
 
-function cannot(name: string, target: Target, missing: readonly string[]): Error {
+function unsupportedError(name: string, target: Target, missing: readonly string[]): Error {
   return usageError({
     code: 'GONG-E311',
     what: `${target.name} does not support ${name} in --operations`,

@@ -1,39 +1,39 @@
 import { explain, meaningOfExit } from '../../report/index.ts';
-import { describeDoubts } from '../../report/text/result.ts';
+import { describeCaveats } from '../../report/text/result.ts';
 import { ClusterLog } from '../../results/cluster-log.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
-import { factsOf, saveReports } from '../run/save.ts';
-import { exitOfRun, type Outcome, type Parts, sayErrors } from '../run/run.ts';
+import { collectRunFacts, saveReports } from '../run/save.ts';
+import { decideRunExit, type RunExecution, type RunContext, printErrors } from '../run/run.ts';
 import { describePromise } from '../run/system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
-import { benchJson, type Measured, saveBench } from './document.ts';
+import { benchJson, type BenchResults, saveBench } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
 import { describeMeasured } from './text.ts';
 
-export interface BenchEnd extends Parts {
+export interface BenchReportOptions extends RunContext {
   readonly flags: BenchFlags;
   readonly bench: BenchConfig;
-  readonly outcome: Outcome;
-  readonly measured: Measured;
+  readonly outcome: RunExecution;
+  readonly measured: BenchResults;
 }
 
 /** Prints and saves the results, even if they are incomplete. */
-export async function report(end: BenchEnd): Promise<ExitCode> {
+export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   const { flags, bench, measured, paths, signals, clock } = end;
   const outcome = applyErrorGate(end);
   const { result, verdict, program, exits, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
-    exitOfRun(outcome, { signals }),
+    decideRunExit(outcome, { signals }),
     isEmpty ? EXIT.provedNothing : EXIT.pass,
   ]);
   const interrupted = signals.exit !== undefined;
-  const facts = factsOf({
+  const facts = collectRunFacts({
     exit: known,
     isInterrupted: interrupted,
     result,
@@ -43,23 +43,23 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
     expectations: undefined,
   });
   const parts = { paths, flags: bench.runFlags };
-  sayErrors(errors, parts);
+  printErrors(errors, parts);
   const isJson = flags.json === true;
   if (isJson) {
-    process.stderr.write(coloured(describeDoubts(facts), process.stderr));
+    process.stderr.write(formatForTerminal(describeCaveats(facts), process.stderr));
   } else {
     const { defect } = bench.run;
     const promise = describePromise(bench.run);
     const text = [
       defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
-      verdict?.valid === false ? WRONG_ANSWERS : '',
+      verdict?.valid === false ? VIOLATION_HEADLINE : '',
       describeMeasured(measured),
       `tested  ${formatProgram({ target: bench.run.target.name, program })}\n`,
       describeVerdict(verdict),
       promise === undefined ? '' : `  ${promise}\n`,
-      describeDoubts(facts),
+      describeCaveats(facts),
     ].join('');
-    process.stdout.write(coloured(text, process.stdout));
+    process.stdout.write(formatForTerminal(text, process.stdout));
   }
   const late = [
     ...(await saveReports({
@@ -87,7 +87,7 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
   } catch (error) {
     late.push(error);
   }
-  sayErrors(late, parts);
+  printErrors(late, parts);
   if (isJson) process.stdout.write(`${JSON.stringify(json)}\n`);
   const last = worstExit([exit, ...late.map(exitCodeOf)]);
   process.stderr.write(
@@ -97,7 +97,13 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
 }
 
 /** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
-function applyErrorGate({ bench, outcome, measured, paths, clock }: BenchEnd): Outcome {
+function applyErrorGate({
+  bench,
+  outcome,
+  measured,
+  paths,
+  clock,
+}: BenchReportOptions): RunExecution {
   const { result, errors } = outcome;
   const { maxErrorRate, knee } = bench;
   const failure = checkErrorRate(measured, { maxErrorRate, isKneeSearch: knee !== undefined });
@@ -113,7 +119,7 @@ function applyErrorGate({ bench, outcome, measured, paths, clock }: BenchEnd): O
   return { ...outcome, result: gated };
 }
 
-const WRONG_ANSWERS =
+const VIOLATION_HEADLINE =
   'NO RESULT  the store violated linearizability under this load, so its performance is meaningless\n';
 
 /** Formats a valid verdict as one line, and any other with its full explanation. */

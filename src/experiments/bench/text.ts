@@ -2,14 +2,14 @@ import { describeCounts, sumCounts } from '../../analysis/statistics/operation-c
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
-import type { Figures, Used } from './load/figures.ts';
+import type { Measurement, ResourceUse } from './load/measurement.ts';
 import type { Knee, KneeReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
-import type { Measured } from './document.ts';
+import type { BenchResults } from './document.ts';
 import { SLOW_ERROR_NS } from './load/ledger.ts';
-import { describeLimits, describeOthers } from './limit-text.ts';
+import { describeLimits, describeOtherLoad } from './limit-text.ts';
 
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
@@ -35,20 +35,20 @@ export function describeBench(config: BenchConfig): string {
 }
 
 /** Formats the progress line for one finished measurement. */
-export function describeStep({ operation, connections, ...figures }: Figures): string {
+export function describeStep({ operation, connections, ...figures }: Measurement): string {
   const { perSecond, latency, askedPerSecond, errorRate } = figures;
-  const asked = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
+  const requested = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
   const p99 = latency.count === 0 ? '-' : formatDuration(latency.p99Ns);
-  return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${asked}, p99 ${p99}, error rate ${formatPercent(errorRate)}\n`;
+  return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${requested}, p99 ${p99}, error rate ${formatPercent(errorRate)}\n`;
 }
 
 /** Formats the performance table, the resource table and the notes below them. */
-export function describeMeasured({ figures, knees, unmeasured, canaries }: Measured): string {
+export function describeMeasured({ figures, knees, unmeasured, canaries }: BenchResults): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
-    ...table(figures.map(speedOf)),
+    ...table(figures.map(performanceRow)),
     '',
-    ...table(figures.map(useOf)),
+    ...table(figures.map(resourceRow)),
     '',
     ...describeLimits(figures),
     ...knees.map((knee) => describeKnee(knee, figures)),
@@ -63,25 +63,25 @@ export function describeMeasured({ figures, knees, unmeasured, canaries }: Measu
       sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
     ),
     ...describeErrors('checked clients', canaries),
-    ...describeDoubts(figures),
+    ...describeCaveats(figures),
   ];
   return `${lines.join('\n')}\n`;
 }
 
 type Row = Readonly<Record<string, string>>;
 
-function speedOf(figures: Figures): Row {
+function performanceRow(figures: Measurement): Row {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findHiddenStallNs(figures);
   return {
     operation: figures.operation,
     connections: String(figures.connections),
     ...(askedPerSecond === null ? {} : { 'asked/s': String(askedPerSecond) }),
-    'done/s': whole(perSecond),
+    'done/s': formatInteger(perSecond),
     ...(ceilingPerSecond === null
       ? {}
       : {
-          'ceiling/s': whole(ceilingPerSecond),
+          'ceiling/s': formatInteger(ceilingPerSecond),
           'of it': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
         }),
     ...Object.fromEntries(
@@ -98,8 +98,8 @@ function speedOf(figures: Figures): Row {
   };
 }
 
-function useOf(figures: Figures): Row {
-  const shown = ({ cores, memoryBytes }: Used): string =>
+function resourceRow(figures: Measurement): Row {
+  const shown = ({ cores, memoryBytes }: ResourceUse): string =>
     `${cores.toFixed(2)} ${formatSize(memoryBytes)}`;
   const used = { ...figures.nodes, 'load generator': figures.generator };
   return {
@@ -118,7 +118,7 @@ function table(rows: readonly Row[]): readonly string[] {
   return formatTable(cells, { alignRight: (column) => column > 0 });
 }
 
-function describeKnee(knee: Knee, figures: readonly Figures[]): string {
+function describeKnee(knee: Knee, figures: readonly Measurement[]): string {
   const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `knee     ${operation}, connections ${connections}:`;
   const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
@@ -132,13 +132,13 @@ function describeKnee(knee: Knee, figures: readonly Figures[]): string {
   const reasons: Record<KneeReason, string> = {
     errors: `has errors (${broken.errors} of ${broken.started} operations)`,
     latency: `violates ${bound}`,
-    backlog: `is not reached (${whole(broken.perSecond)}/s completed)`,
+    backlog: `is not reached (${formatInteger(broken.perSecond)}/s completed)`,
   };
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ');
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
 }
 
-function describeDoubts(figures: readonly Figures[]): readonly string[] {
+function describeCaveats(figures: readonly Measurement[]): readonly string[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   return [
     ...(errors > 0
@@ -147,16 +147,20 @@ function describeDoubts(figures: readonly Figures[]): readonly string[] {
     ...(figures.some(({ leaderChanged }) => leaderChanged)
       ? ['note     the leader changed during a measurement, so the store was briefly unavailable']
       : []),
-    ...describeOthers(figures),
+    ...describeOtherLoad(figures),
   ];
 }
 
-function whole(value: number): string {
+function formatInteger(value: number): string {
   return String(Math.round(value));
 }
 
 /** Formats a measurement's label, as in `write, connections 64, 200/s`. */
-export function describeMeasurement({ operation, connections, askedPerSecond }: Figures): string {
+export function describeMeasurement({
+  operation,
+  connections,
+  askedPerSecond,
+}: Measurement): string {
   const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
   return `${operation}, connections ${connections}${rate}`;
 }
@@ -174,7 +178,7 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 }
 
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
-function findHiddenStallNs({ errorKinds, latency }: Figures): number | undefined {
+function findHiddenStallNs({ errorKinds, latency }: Measurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
   return longestNs >= SLOW_ERROR_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }

@@ -1,15 +1,15 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { ComparedMetric } from './metrics.ts';
-import type { MetricComparison, OtherComparison } from './comparison-report.ts';
+import type { MetricComparison, SecondaryComparison } from './comparison-report.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 
 /** Longer estimates of the remaining time are not shown. */
 const MINUTES_MAX = 120;
 
 /** How the second variant compares with the first. These strings appear in the JSON output. */
-export type Answer = 'better' | 'worse' | 'no difference' | 'cannot tell';
+export type ComparisonAnswer = 'better' | 'worse' | 'no difference' | 'cannot tell';
 
-export function answerOf({ metric, comparison }: MetricComparison): Answer {
+export function decideAnswer({ metric, comparison }: MetricComparison): ComparisonAnswer {
   const { answer } = comparison;
   if (answer === 'same') return 'no difference';
   if (answer === 'unknown') return 'cannot tell';
@@ -23,9 +23,10 @@ export function answerOf({ metric, comparison }: MetricComparison): Answer {
  */
 export function describeAnswer(one: MetricComparison, pairNs?: number): string {
   const { metric, comparison } = one;
-  const answer = answerOf(one);
+  const answer = decideAnswer(one);
   const { title } = metric;
-  if (answer === 'no difference') return `no difference above ${boundOf(comparison)} % in ${title}`;
+  if (answer === 'no difference')
+    return `no difference above ${differenceBoundPercent(comparison)} % in ${title}`;
   if (answer !== 'cannot tell') return `${answer}: ${title} ${describeRatio(comparison)}`;
   const { pairsLeft } = comparison;
   if (comparison.ratio === null) {
@@ -38,18 +39,18 @@ export function describeAnswer(one: MetricComparison, pairNs?: number): string {
 }
 
 /** Formats a table cell. "Not significant" requires enough pairs to detect a difference. */
-export function describeDifference(one: MetricComparison | OtherComparison): string {
+export function describeDifference(one: MetricComparison | SecondaryComparison): string {
   const { comparison } = one;
   if (comparison.pairs === 0) return 'not measured';
   const { low, high } = comparison;
   if (low === null || high === null) return 'too few pairs';
   if (!('isSignificant' in one) || one.isSignificant) return describeRatio(comparison);
   if (!one.hasEnoughPairs) return 'too few pairs';
-  return `not significant (${signed(100 * (low - 1))} to ${signed(100 * (high - 1))} %)`;
+  return `not significant (${formatSignedPercent(100 * (low - 1))} to ${formatSignedPercent(100 * (high - 1))} %)`;
 }
 
 /** Returns the largest distance of the confidence interval from 1, in whole percent. */
-function boundOf({ low, high }: MetricComparison['comparison']): number {
+function differenceBoundPercent({ low, high }: MetricComparison['comparison']): number {
   const share = Math.max(1 - (low ?? 1), (high ?? 1) - 1);
   return Math.max(1, Math.ceil(100 * share - 1e-9));
 }
@@ -63,21 +64,24 @@ export function describeRatio({ ratio, low, high }: MetricComparison['comparison
     ? percents.map(Math.abs).toSorted((a, b) => a - b)
     : percents;
   const interval = isOneSided
-    ? `${rounded(from)} to ${rounded(to)} %`
-    : `${signed(from)} to ${signed(to)} %`;
+    ? `${roundPercent(from)} to ${roundPercent(to)} %`
+    : `${formatSignedPercent(from)} to ${formatSignedPercent(to)} %`;
   const change = 100 * (ratio - 1);
-  return `${rounded(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'} (${interval})`;
+  return `${roundPercent(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'} (${interval})`;
 }
 
-function rounded(percent: number): string {
+function roundPercent(percent: number): string {
   return Math.abs(percent) < 10 ? percent.toFixed(1) : percent.toFixed(0);
 }
 
-function signed(percent: number): string {
-  return percent > 0 ? `+${rounded(percent)}` : rounded(percent).replace('-', '−');
+function formatSignedPercent(percent: number): string {
+  return percent > 0 ? `+${roundPercent(percent)}` : roundPercent(percent).replace('-', '−');
 }
 
-export function showValue({ unit }: ComparedMetric, value: number | null | undefined): string {
+export function formatMetricValue(
+  { unit }: ComparedMetric,
+  value: number | null | undefined,
+): string {
   if (value === null || value === undefined) return '-';
   if (unit === 'ns') return formatDuration(value);
   if (unit === 'ratio') return formatPercent(value, 1);

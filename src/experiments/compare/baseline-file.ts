@@ -7,7 +7,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** The baseline runs of one machine type. */
-export interface KeptRuns {
+export interface BaselineRuns {
   /** Records the load and the versions that the runs used. */
   readonly manifest: Manifest;
   /** Later runs reuse this seed to get the same operations and faults. */
@@ -18,7 +18,7 @@ export interface KeptRuns {
 export interface BaselineFile {
   readonly schema: 1;
   /** The key is the machine type. */
-  readonly machines: Readonly<Record<string, KeptRuns>>;
+  readonly machines: Readonly<Record<string, BaselineRuns>>;
 }
 
 const RUNS = z.object({ manifest: z.object({ startedAt: z.string() }), runs: z.array(z.any()) });

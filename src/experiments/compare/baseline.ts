@@ -1,25 +1,25 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { isMeasured, type MeasuredRun } from './comparison-report.ts';
-import { type ComparedMetric, usualMetrics } from './metrics.ts';
-import { runsOfPair } from './order.ts';
+import { type ComparedMetric, defaultMetrics } from './metrics.ts';
+import { planPair } from './order.ts';
 import { machineKind } from '../../results/machine.ts';
 import { runPaths } from '../../results/paths.ts';
 import { COMPARE_SUITE, createComparisonDir } from '../../results/run-dir.ts';
-import { writeJson } from '../../results/whole-file.ts';
-import { PAIRS_MIN } from '../../analysis/statistics/repeated-looks.ts';
+import { writeJson } from '../../results/atomic-file.ts';
+import { PAIRS_MIN } from '../../analysis/statistics/sequential-testing.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { decideOutcome, interruption, type Reason } from '../outcome/outcome.ts';
+import { decideOutcome, interruptionReasons, type FailureReason } from '../outcome/outcome.ts';
 import { publish } from '../outcome/publish.ts';
 import { outcomeText } from '../outcome/render.ts';
-import { manifestOf } from '../run/manifest.ts';
-import { type BaselineFile, type KeptRuns, readBaseline } from './baseline-file.ts';
+import { buildManifest } from '../run/manifest.ts';
+import { type BaselineFile, type BaselineRuns, readBaseline } from './baseline-file.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { refuseUnequal } from './comparable.ts';
 import type { ComparisonOptions } from './pairs.ts';
-import { type ComparisonPlan, metricsWith } from './plan.ts';
+import { type ComparisonPlan, selectMetrics } from './plan.ts';
 import {
   buildSharedArgs,
   createRunTemplate,
@@ -31,16 +31,16 @@ import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
-const RUNS_KEPT = 50;
+const BASELINE_RUNS = 50;
 
-const UPDATE = '--update-baseline';
+const UPDATE_FLAG = '--update-baseline';
 
 export interface BaselinePlan {
   readonly plan: ComparisonPlan;
   /** The stored runs to compare with; undefined if new runs are to be recorded. */
-  readonly baselineRuns: KeptRuns | undefined;
+  readonly baselineRuns: BaselineRuns | undefined;
   /** Why the stored runs cannot decide the comparison. */
-  readonly problems: readonly Reason[];
+  readonly problems: readonly FailureReason[];
 }
 
 /**
@@ -63,8 +63,8 @@ export async function planWithBaseline(
   }
   const template = await createRunTemplate(request, buildSharedArgs(request, flags.set));
   const { config } = template;
-  const usual = usualMetrics(config.plan.length > 0);
-  const metrics = metricsWith(flags.metric, usual, config.workload.functions);
+  const defaults = defaultMetrics(config.plan.length > 0);
+  const metrics = selectMetrics(flags.metric, defaults, config.workload.functions);
   const now = { ...template, name: 'now' };
   const planFor = (name: string): ComparisonPlan => ({
     variants: [{ ...now, name }, now],
@@ -76,10 +76,14 @@ export async function planWithBaseline(
   }
   const manifest = await buildBaselineManifest(template, new Date());
   const stored = baseline.machines[machineKind()];
-  const problem = (text: string): Reason => ({ exit: EXIT.provedNothing, subject: null, text });
+  const problem = (text: string): FailureReason => ({
+    exit: EXIT.provedNothing,
+    subject: null,
+    text,
+  });
   if (stored === undefined) {
     const others = Object.keys(baseline.machines).join('; ') || 'none';
-    const text = `${file} has no runs for this machine type; ${UPDATE} adds them. This machine: ${machineKind()}. In the file: ${others}`;
+    const text = `${file} has no runs for this machine type; ${UPDATE_FLAG} adds them. This machine: ${machineKind()}. In the file: ${others}`;
     const baselineRuns = { manifest, seed: '0', runs: [] };
     return { plan: planFor('the baseline'), baselineRuns, problems: [problem(text)] };
   }
@@ -87,7 +91,7 @@ export async function planWithBaseline(
   const [{ name, title }] = metrics;
   const runs = await addMissingValues(stored.runs, metrics);
   const usable = runs.filter(({ values }) => typeof values[name] === 'number');
-  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${PAIRS_MIN}; ${UPDATE} records new ones`;
+  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${PAIRS_MIN}; ${UPDATE_FLAG} records new ones`;
   return {
     plan: planFor(`the baseline of ${stored.manifest.startedAt.slice(0, 10)}`),
     baselineRuns: { ...stored, runs: usable },
@@ -129,21 +133,21 @@ export async function recordBaseline(
   const { folders } = await createComparisonDir(location, ['baseline', 'now']);
   const runs: MeasuredRun[] = [];
   const endMs = performance.now() + maxTime.ns / 1e6;
-  while (runs.length < RUNS_KEPT && (runs.length === 0 || performance.now() < endMs)) {
+  while (runs.length < BASELINE_RUNS && (runs.length === 0 || performance.now() < endMs)) {
     const pair = runs.length + 1;
     const run = await series.measure(template, {
       variant: 0,
       pair,
-      seed: runsOfPair(seed, pair)[0]?.seed ?? seed,
+      seed: planPair(seed, pair)[0]?.seed ?? seed,
       resultsDir: folders[0],
-      title: `run ${pair} of ${RUNS_KEPT}`,
+      title: `run ${pair} of ${BASELINE_RUNS}`,
     });
     if (series.counts(run)) runs.push(run);
     if (signals.exit !== undefined || !isMeasured(run)) break;
   }
   const outcome = decideOutcome(
     runs.map((run) => ({ ...run, subject: 'the new baseline' })),
-    interruption(signals.exit),
+    interruptionReasons(signals.exit),
   );
   const isComplete = signals.exit === undefined && runs.every(isMeasured);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];
@@ -161,13 +165,13 @@ export async function recordBaseline(
 
 function buildBaselineManifest(template: RunTemplate, startedAt: Date): Promise<Manifest> {
   const { config, flags, args } = template;
-  return manifestOf(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE });
+  return buildManifest(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE });
 }
 
 function describeRecorded(file: string, count: number): string {
   const next =
     count < PAIRS_MIN
-      ? `warning: a comparison needs ${PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE} and a longer --max-time`
+      ? `warning: a comparison needs ${PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE_FLAG} and a longer --max-time`
       : 'run the same command again to compare with this baseline';
   return `recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}\n${next}\n`;
 }

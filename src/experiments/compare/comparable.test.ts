@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
 import { MANIFEST } from '../../report/testing/sample-run.ts';
-import { namesBySettings, unequalIn } from './comparable.ts';
+import { nameGroupsBySettings, findMismatches } from './comparable.ts';
 
 test('runs with different settings are comparable, but a different version or load is reported', () => {
   const { config } = MANIFEST;
   const set = { ...MANIFEST, config: { ...config, 'raft.fsync': 'never' } };
-  expect(unequalIn([MANIFEST, set])).toEqual([]);
+  expect(findMismatches([MANIFEST, set])).toEqual([]);
   const other = { ...MANIFEST, gong: '0.2.0', config: { ...config, duration: '30s' } };
-  expect(unequalIn([MANIFEST, set, other])).toEqual([
+  expect(findMismatches([MANIFEST, set, other])).toEqual([
     { name: 'version of Gong', values: ['0.1.0', '0.2.0'] },
     { name: '--duration', values: ['20s', '30s'] },
   ]);
 });
 
 test('a field that an older manifest lacks does not make runs incomparable', () => {
-  expect(unequalIn([MANIFEST, { ...MANIFEST, machine: '2 × CPU, 8 GiB' }])).toEqual([]);
+  expect(findMismatches([MANIFEST, { ...MANIFEST, machine: '2 × CPU, 8 GiB' }])).toEqual([]);
 });
 
 test('groups of runs are named by a differing setting only if it is constant within each group', () => {
@@ -24,7 +24,7 @@ test('groups of runs are named by a differing setting only if it is constant wit
   }));
   if (always === undefined || never === undefined) throw new Error('expected two manifests');
   const names = ['raft.fsync=always', 'raft.fsync=never'];
-  expect(namesBySettings([always, always], [never])).toEqual(names);
-  expect(namesBySettings([always, never], [never])).toBeUndefined();
-  expect(namesBySettings([always], [always])).toBeUndefined();
+  expect(nameGroupsBySettings([always, always], [never])).toEqual(names);
+  expect(nameGroupsBySettings([always, never], [never])).toBeUndefined();
+  expect(nameGroupsBySettings([always], [always])).toBeUndefined();
 });

@@ -1,17 +1,17 @@
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /** A property that must be equal in all compared runs but is not. */
-export interface Unequal {
+export interface RunMismatch {
   readonly name: string;
   /** The distinct values. */
   readonly values: readonly string[];
 }
 
 /** The keys of `manifest.json` that define the load of a run. */
-const LOAD = [
+const LOAD_KEYS = [
   'duration',
   'concurrency',
   'rate',
@@ -25,7 +25,7 @@ const LOAD = [
 ] as const;
 
 /** Compared runs may differ in settings, but not in machine, versions or load. */
-const EQUAL: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
+const MUST_MATCH: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
   ['machine', ({ machine }) => machine],
   ['platform', ({ platform }) => platform],
   ['Node', ({ node }) => node],
@@ -33,16 +33,18 @@ const EQUAL: readonly (readonly [string, (run: Manifest) => Json | undefined])[]
   ['revision of Gong', ({ revision }) => revision],
   ['cluster', ({ cluster }) => cluster],
   ['workload', ({ workload }) => workload],
-  ...LOAD.map((name) => [`--${dashed(name)}`, (run: Manifest) => run.config[name]] as const),
+  ...LOAD_KEYS.map(
+    (name) => [`--${toKebabCase(name)}`, (run: Manifest) => run.config[name]] as const,
+  ),
 ];
 
-function dashed(name: string): string {
+function toKebabCase(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
 /** Returns the differences that make these runs incomparable. */
-export function unequalIn(runs: readonly Manifest[]): readonly Unequal[] {
-  return EQUAL.flatMap(([name, of]) => {
+export function findMismatches(runs: readonly Manifest[]): readonly RunMismatch[] {
+  return MUST_MATCH.flatMap(([name, of]) => {
     // Older manifests lack some fields. A missing value is not a difference.
     const values = new Set(
       runs.map(of).flatMap((value) => (value === undefined ? [] : [text(value)])),
@@ -55,23 +57,25 @@ export function unequalIn(runs: readonly Manifest[]): readonly Unequal[] {
  * Names two groups of runs by the settings that differ, such as `raft.fsync=always`. Returns
  * undefined if no setting differs, or if a setting varies within a group.
  */
-export function namesBySettings(
+export function nameGroupsBySettings(
   base: readonly Manifest[],
   other: readonly Manifest[],
 ): readonly [string, string] | undefined {
   const all = [...base, ...other];
   const names = new Set(all.flatMap(({ config }) => Object.keys(config)));
-  const load = new Set<string>(LOAD);
-  const differing = [...names].filter((name) => !load.has(name) && valuesOf(all, name).length > 1);
+  const load = new Set<string>(LOAD_KEYS);
+  const differing = [...names].filter(
+    (name) => !load.has(name) && distinctValues(all, name).length > 1,
+  );
   const nameOf = (runs: readonly Manifest[]): string =>
-    differing.map((name) => `${name}=${valuesOf(runs, name).join('|')}`).join(' ');
+    differing.map((name) => `${name}=${distinctValues(runs, name).join('|')}`).join(' ');
   const isClear = [base, other].every((runs) =>
-    differing.every((name) => valuesOf(runs, name).length === 1),
+    differing.every((name) => distinctValues(runs, name).length === 1),
   );
   return differing.length > 0 && isClear ? [nameOf(base), nameOf(other)] : undefined;
 }
 
-function valuesOf(runs: readonly Manifest[], name: string): readonly string[] {
+function distinctValues(runs: readonly Manifest[], name: string): readonly string[] {
   return [...new Set(runs.map(({ config }) => text(config[name] ?? null)))];
 }
 
@@ -81,9 +85,11 @@ function text(value: Json): string {
 
 /** Rejects runs of different machines, versions or loads (GONG-E350). `--force` only warns. */
 export function refuseUnequal(runs: readonly Manifest[], isForced: boolean): void {
-  const unequal = unequalIn(runs);
+  const unequal = findMismatches(runs);
   if (unequal.length === 0) return;
-  const named = unequal.map(({ name, values }) => `${name}: ${values.map(onOneLine).join(' / ')}`);
+  const named = unequal.map(
+    ({ name, values }) => `${name}: ${values.map(escapeToOneLine).join(' / ')}`,
+  );
   if (isForced) {
     process.stderr.write(`warning: comparing runs that differ in\n  ${named.join('\n  ')}\n`);
     return;

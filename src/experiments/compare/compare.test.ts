@@ -29,9 +29,9 @@ test.each([
   ],
   ['only one directory', ['results/monday'], 'GONG-E347'],
   ['directories without runs', ['src', 'docs'], 'GONG-E349'],
-])('gong compare with %s fails with a usage error', async (_, args, said) => {
+])('gong compare with %s fails with a usage error', async (_, args, expected) => {
   const { exit, stderr } = await gong(...args);
-  expect(stderr).toContain(said);
+  expect(stderr).toContain(expected);
   expect(exit).toBe(64);
 });
 

@@ -2,23 +2,23 @@ import { randomInt } from 'node:crypto';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ComparisonResult } from './result.ts';
-import { quoted } from '../../report/index.ts';
+import { shellQuote } from '../../report/index.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir } from '../../results/run-dir.ts';
-import { writeJson, writeWhole } from '../../results/whole-file.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag } from '../run/flag-values.ts';
-import { interruption, type Reason, type SetOutcome } from '../outcome/outcome.ts';
+import { parseDurationFlag } from '../run/flag-values.ts';
+import { interruptionReasons, type FailureReason, type SetOutcome } from '../outcome/outcome.ts';
 import { publish, outcomeJunit } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
-import { comparisonDocument } from './document.ts';
-import { ComparisonView } from './live.ts';
+import { buildComparisonDocument } from './document.ts';
+import { SeriesView } from './live.ts';
 import { decideComparison } from './outcome.ts';
-import { comparisonMarkdown, comparisonText, describeComparisonPlan } from './text.ts';
+import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { comparePairsOfRuns, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
 import { RunSeries, type SeriesRequest } from './series.ts';
@@ -48,7 +48,7 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
  *
  * @returns 4 if the second variant is worse, 2 if inconclusive, or a more severe code of a run
  */
-export async function compareVerb(
+export async function runCompareCommand(
   directories: readonly string[],
   request: SeriesRequest<CompareFlags>,
 ): Promise<ExitCode> {
@@ -69,15 +69,15 @@ export async function compareVerb(
     const outcome = decideComparison(result, []);
     return publish(outcome, [() => printComparison(result, { flags, directory: null, outcome })]);
   }
-  const maxTime = { text: flags.maxTime, ns: durationFlag('--max-time', flags.maxTime) };
-  const view = new ComparisonView(process.stderr, flags);
+  const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
+  const view = new SeriesView(process.stderr, flags);
   const { plan, baselineRuns, problems } =
     baseline === undefined
       ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
       : await planWithBaseline(baseline, request);
-  view.say(describeComparisonPlan(plan, flags));
+  view.print(describeComparisonPlan(plan, flags));
   if (flags.dryRun === true) {
-    for (const { text } of problems) view.say(`warning: ${text}\n`);
+    for (const { text } of problems) view.print(`warning: ${text}\n`);
     return EXIT.pass;
   }
   const isRecording = baseline !== undefined && baselineRuns === undefined;
@@ -92,7 +92,7 @@ export async function compareVerb(
 
 async function runComparison(
   series: RunSeries,
-  options: ComparisonOptions & { readonly problems: readonly Reason[] },
+  options: ComparisonOptions & { readonly problems: readonly FailureReason[] },
   { flags, argv }: SeriesRequest<CompareFlags>,
 ): Promise<ExitCode> {
   const { plan, baseline, problems } = options;
@@ -101,23 +101,27 @@ async function runComparison(
   const [base, other] = plan.variants;
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
   const result = await comparePairsOfRuns(series, options, { seed, folders });
-  const outcome = decideComparison(result, [...problems, ...interruption(series.signals.exit)]);
-  const document = comparisonDocument(result, { directory: root, outcome });
-  const command = ['npx', 'gong', ...argv].map(quoted).join(' ');
+  const outcome = decideComparison(result, [
+    ...problems,
+    ...interruptionReasons(series.signals.exit),
+  ]);
+  const document = buildComparisonDocument(result, { directory: root, outcome });
+  const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
   const startedAt = result.runs.at(-1)?.startedAt ?? undefined;
-  const save = (name: string, text: string): Promise<void> => writeWhole(join(root, name), text);
+  const save = (name: string, text: string): Promise<void> =>
+    writeAtomically(join(root, name), text);
   const files = 'comparison.html, comparison.md, junit.xml, runs.csv';
   return await publish(outcome, [
     async () => {
       await writeJson(join(root, 'comparison.json'), document);
-      await save('comparison.md', comparisonMarkdown(result, outcome, command));
+      await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
       await save('comparison.html', comparisonPage(result, outcome));
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await save('runs.csv', runsCsv(result.names, plan.metrics, result.runs));
     },
     () => printComparison(result, { flags, directory: root, outcome }),
     () => appendToJobSummary(join(root, 'comparison.md')),
-    () => series.view.say(`runs and reports (${files}): ${root}\n`),
+    () => series.view.print(`runs and reports (${files}): ${root}\n`),
   ]);
 }
 
@@ -132,11 +136,11 @@ async function printComparison(
   const { flags, outcome } = options;
   process.stdout.write(
     flags.json === true
-      ? `${JSON.stringify(comparisonDocument(result, options))}\n`
-      : coloured(comparisonText(result, outcome), process.stdout),
+      ? `${JSON.stringify(buildComparisonDocument(result, options))}\n`
+      : formatForTerminal(formatComparisonText(result, outcome), process.stdout),
   );
   if (flags.markdown !== undefined) {
-    await writeWhole(flags.markdown, comparisonMarkdown(result, outcome, undefined));
+    await writeAtomically(flags.markdown, formatComparisonMarkdown(result, outcome, undefined));
   }
 }
 

@@ -8,7 +8,7 @@ import {
 } from '../../analysis/statistics/comparison.ts';
 import { adjustHolm } from '../../analysis/statistics/holm.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import { type ComparedMetric, floorOf } from './metrics.ts';
+import { type ComparedMetric, metricFloor } from './metrics.ts';
 
 /** One run of a comparison or sweep: a row of `runs.csv`. */
 export interface MeasuredRun {
@@ -45,7 +45,7 @@ export function isMeasured({ values }: MeasuredRun): boolean {
   return Object.keys(values).length > 0;
 }
 
-export function programsOf(runs: readonly MeasuredRun[]): readonly string[] {
+export function listPrograms(runs: readonly MeasuredRun[]): readonly string[] {
   return [...new Set(runs.flatMap(({ program }) => program ?? []))];
 }
 
@@ -57,7 +57,7 @@ export interface MetricComparison {
 }
 
 /** The comparison of a secondary metric, which does not decide the result. */
-export interface OtherComparison extends MetricComparison {
+export interface SecondaryComparison extends MetricComparison {
   /** Whether the difference is significant after the Holm correction for multiple metrics. */
   readonly isSignificant: boolean;
   /** False if no difference, however large, could have been significant with so few pairs. */
@@ -66,7 +66,7 @@ export interface OtherComparison extends MetricComparison {
 
 export interface ComparisonReport {
   readonly primary: MetricComparison;
-  readonly others: readonly OtherComparison[];
+  readonly others: readonly SecondaryComparison[];
 }
 
 const ALPHA = 0.05;
@@ -81,9 +81,9 @@ export function compareRuns(
   precision: number,
 ): ComparisonReport {
   const [primary, ...others] = metrics;
-  const pairs = others.map((metric) => pairsOf(runs, metric));
+  const pairs = others.map((metric) => collectPairs(runs, metric));
   const pValues = others.map((metric, i) =>
-    pValueOfPairs(pairs[i] ?? [], { floor: floorOf(metric) }),
+    pValueOfPairs(pairs[i] ?? [], { floor: metricFloor(metric) }),
   );
   const isSignificant = (all: readonly number[], i: number): boolean =>
     (adjustHolm(all)[i] ?? 1) < ALPHA;
@@ -104,16 +104,16 @@ function compareMetric(
 ): MetricComparison {
   const valuesOf = (variant: number): readonly number[] =>
     runsOfVariant(runs, variant).flatMap((run) => run.values[metric.name] ?? []);
-  const options = { precision, alpha: ALPHA, floor: floorOf(metric) };
+  const options = { precision, alpha: ALPHA, floor: metricFloor(metric) };
   return {
     metric,
     medians: [median(valuesOf(0)), median(valuesOf(1))],
-    comparison: comparePairs(pairsOf(runs, metric), options),
+    comparison: comparePairs(collectPairs(runs, metric), options),
   };
 }
 
 /** Returns the pairs in which both runs have a value for the metric. */
-function pairsOf(runs: readonly MeasuredRun[], { name }: ComparedMetric): readonly Pair[] {
+function collectPairs(runs: readonly MeasuredRun[], { name }: ComparedMetric): readonly Pair[] {
   const numbers = [...new Set(runs.map(({ pair }) => pair))];
   return numbers.flatMap((number) => {
     const [base, other] = [0, 1].map(

@@ -12,13 +12,13 @@ export interface Correctness {
   readonly violation: string | null;
 }
 
-export function correctnessOf(runs: readonly MeasuredRun[], variant: number): Correctness {
-  const its = runsOfVariant(runs, variant);
+export function countViolations(runs: readonly MeasuredRun[], variant: number): Correctness {
+  const variantRuns = runsOfVariant(runs, variant);
   return {
-    runs: its.length,
-    judged: its.filter(({ kept }) => kept !== null).length,
-    violated: its.filter(({ kept }) => kept === false).length,
-    violation: its.find(({ kept }) => kept === false)?.directory ?? null,
+    runs: variantRuns.length,
+    judged: variantRuns.filter(({ kept }) => kept !== null).length,
+    violated: variantRuns.filter(({ kept }) => kept === false).length,
+    violation: variantRuns.find(({ kept }) => kept === false)?.directory ?? null,
   };
 }
 

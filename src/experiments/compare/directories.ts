@@ -1,22 +1,22 @@
 import { basename, resolve } from 'node:path';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { namesBySettings, refuseUnequal } from './comparable.ts';
+import { nameGroupsBySettings, refuseUnequal } from './comparable.ts';
 import { compareRuns, type MeasuredRun } from './comparison-report.ts';
-import { usualMetrics } from './metrics.ts';
+import { defaultMetrics } from './metrics.ts';
 import type { ComparisonResult } from './result.ts';
-import { onOneLine } from '../../lib/one-line.ts';
-import { runDirectories } from '../../report/index.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { listRunDirectories } from '../../report/index.ts';
 import { type Manifest, readManifest } from '../../results/manifest.ts';
 import { runPaths } from '../../results/paths.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import { metricsWith } from './plan.ts';
+import { selectMetrics } from './plan.ts';
 
 /** The stored runs of one directory, ordered by start time. */
-interface Group {
+interface RunGroup {
   readonly name: string;
   readonly runs: readonly { readonly directory: string; readonly manifest: Manifest }[];
 }
@@ -26,12 +26,12 @@ interface Group {
  *
  * @throws UserError (`usage`) for directories without runs, and for runs that are not comparable
  */
-export async function compareDirectories(parts: {
+export async function compareDirectories(options: {
   readonly directories: readonly string[];
   readonly flags: CompareFlags;
   readonly precision: number;
 }): Promise<ComparisonResult> {
-  const { directories, flags, precision } = parts;
+  const { directories, flags, precision } = options;
   const [first, second] = directories;
   if (first === undefined || second === undefined || directories.length > 2) {
     throw usageError({
@@ -54,7 +54,7 @@ export async function compareDirectories(parts: {
   refuseUnequal(manifests, flags.force === true);
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
   const functions = workloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
-  const metrics = metricsWith(flags.metric, usualMetrics(hasFaults), functions);
+  const metrics = selectMetrics(flags.metric, defaultMetrics(hasFaults), functions);
   const runs: MeasuredRun[] = [];
   for (const [variant, group] of groups.entries()) {
     for (const [i, { directory }] of group.runs.entries()) {
@@ -62,23 +62,23 @@ export async function compareDirectories(parts: {
     }
   }
   const report = compareRuns(runs, metrics, precision);
-  const names = namesOf(groups, [first, second]);
+  const names = nameGroups(groups, [first, second]);
   return { names, runs, report, precision, ending: { type: 'all-read' }, pairNs: undefined };
 }
 
 /** Names groups by directory, or by settings if a directory name is only a timestamp. */
-function namesOf(
-  [base, other]: readonly [Group, Group],
+function nameGroups(
+  [base, other]: readonly [RunGroup, RunGroup],
   paths: readonly [string, string],
 ): readonly [string, string] {
   const isNamed = ![base, other].some(({ name }) => /^\d{8}T\d{6}Z/.test(name));
   if (isNamed && base.name !== other.name) return [base.name, other.name];
   const [first, second] = [base, other].map(({ runs }) => runs.map(({ manifest }) => manifest));
-  return namesBySettings(first ?? [], second ?? []) ?? paths;
+  return nameGroupsBySettings(first ?? [], second ?? []) ?? paths;
 }
 
-async function readGroup(directory: string): Promise<Group> {
-  const found = await runDirectoriesIn(directory);
+async function readGroup(directory: string): Promise<RunGroup> {
+  const found = await findRunDirectories(directory);
   const runs = [];
   for (const one of found) {
     runs.push({ directory: one, manifest: await readManifest(runPaths(one).manifest) });
@@ -91,13 +91,13 @@ async function readGroup(directory: string): Promise<Group> {
       fix: 'pass a run directory or a directory of runs; gong ls lists the stored runs',
     });
   }
-  const name = onOneLine(basename(resolve(directory)));
+  const name = escapeToOneLine(basename(resolve(directory)));
   const byTime = runs.toSorted((a, b) => (a.manifest.startedAt < b.manifest.startedAt ? -1 : 1));
   return { name, runs: byTime };
 }
 
 /** Returns the directory if it is a run, or else the runs in it or in its suites. */
-export async function runDirectoriesIn(directory: string): Promise<readonly string[]> {
+export async function findRunDirectories(directory: string): Promise<readonly string[]> {
   if (await isRun(directory)) return [directory];
   const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
   const inside = entries
@@ -105,7 +105,7 @@ export async function runDirectoriesIn(directory: string): Promise<readonly stri
     .map(({ name }) => join(directory, name));
   const runs: string[] = [];
   for (const one of inside) if (await isRun(one)) runs.push(one);
-  return runs.length > 0 ? runs : runDirectories(directory);
+  return runs.length > 0 ? runs : listRunDirectories(directory);
 }
 
 async function isRun(directory: string): Promise<boolean> {

@@ -1,8 +1,8 @@
 import type { MeasuredRun } from './comparison-report.ts';
-import { sumOperations, failsMoreOften, showErrorRate } from './error-rate.ts';
+import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
 
 /** The exit codes that disqualify a variant, each with its explanation. */
-const FAILURES: ReadonlyMap<number, string> = new Map([
+const DISQUALIFYING_EXITS: ReadonlyMap<number, string> = new Map([
   [6, 'a node crashed'],
   [5, 'a run was inconclusive'],
   [2, 'the checker reached no verdict for a run'],
@@ -23,7 +23,7 @@ export function findDisqualification(
     return 'it violated the consistency that the store promises';
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
-  return [...FAILURES].find(([code]) => runs.some(({ exit }) => exit === code))?.[1];
+  return [...DISQUALIFYING_EXITS].find(([code]) => runs.some(({ exit }) => exit === code))?.[1];
 }
 
 /** Returns `fail more often (60.2 % against 0 %)`. */
@@ -31,6 +31,6 @@ export function describeHigherErrorRate(
   runs: readonly MeasuredRun[],
   rival: readonly MeasuredRun[],
 ): string {
-  const [own, other] = [runs, rival].map((each) => showErrorRate(sumOperations(each)));
+  const [own, other] = [runs, rival].map((each) => formatErrorRate(sumOperations(each)));
   return `fail more often (${own} against ${other})`;
 }

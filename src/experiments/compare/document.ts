@@ -1,14 +1,14 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { Answer } from './answer.ts';
+import type { ComparisonAnswer } from './answer.ts';
 import {
   type MeasuredRun,
   type MetricComparison,
-  programsOf,
+  listPrograms,
   runsOfVariant,
 } from './comparison-report.ts';
-import { type Correctness, correctnessOf } from './correctness.ts';
+import { type Correctness, countViolations } from './correctness.ts';
 import { sumOperations } from './error-rate.ts';
-import { type ComparisonResult, describeResult, type Ending, finalAnswer } from './result.ts';
+import { type ComparisonResult, describeResult, type StopReason, finalAnswer } from './result.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 
 const COMPARISON_SCHEMA = 1;
@@ -17,7 +17,7 @@ interface MetricDocument {
   readonly metric: string;
   readonly title: string;
   readonly unit: string;
-  readonly answer: Answer;
+  readonly answer: ComparisonAnswer;
   readonly medians: readonly [number | null, number | null];
   readonly pairs: number;
   /** The second variant divided by the first. `low` and `high` are its confidence bounds. */
@@ -37,7 +37,7 @@ export interface ComparisonDocument extends SetOutcome {
   readonly schema: typeof COMPARISON_SCHEMA;
   readonly directory: string | null;
   readonly sentence: string;
-  readonly ended: Ending['type'];
+  readonly ended: StopReason['type'];
   readonly precision: number;
   readonly variants: readonly VariantDocument[];
   readonly primary: MetricDocument;
@@ -49,27 +49,27 @@ export interface ComparisonDocument extends SetOutcome {
   readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
 }
 
-export function comparisonDocument(
+export function buildComparisonDocument(
   result: ComparisonResult,
-  its: { readonly directory: string | null; readonly outcome: SetOutcome },
+  options: { readonly directory: string | null; readonly outcome: SetOutcome },
 ): ComparisonDocument {
   const { names, runs, report, precision, ending } = result;
   return {
     schema: COMPARISON_SCHEMA,
-    directory: its.directory,
-    ...its.outcome,
+    directory: options.directory,
+    ...options.outcome,
     sentence: describeResult(result).headline,
     ended: ending.type,
     precision,
     variants: names.map((name, variant) => ({
       name,
-      ...correctnessOf(runs, variant),
+      ...countViolations(runs, variant),
       operations: sumOperations(runsOfVariant(runs, variant)),
-      programs: programsOf(runsOfVariant(runs, variant)),
+      programs: listPrograms(runsOfVariant(runs, variant)),
     })),
-    primary: metricDocument(result, report.primary),
+    primary: buildMetricDocument(result, report.primary),
     others: report.others.map((one) => ({
-      ...metricDocument(result, one),
+      ...buildMetricDocument(result, one),
       isSignificant: one.isSignificant,
       hasEnoughPairs: one.hasEnoughPairs,
     })),
@@ -77,7 +77,7 @@ export function comparisonDocument(
   };
 }
 
-function metricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
+function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
   const { metric, medians, comparison } = one;
   const { name, title, unit } = metric;
   const { pairs, ratio, low, high } = comparison;

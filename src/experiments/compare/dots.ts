@@ -1,4 +1,4 @@
-import { showValue } from './answer.ts';
+import { formatMetricValue } from './answer.ts';
 import { median } from './comparison-report.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { Html, html } from '../../report/html/html.ts';
@@ -14,7 +14,7 @@ const ROW = 26;
 const EDGE = 10;
 
 /** Draws one row of dots per variant, with its median. `last` is an extra table row. */
-export function dotsOf(
+export function renderDotPlot(
   metric: ComparedMetric,
   rows: readonly DotRow[],
   last: Html | null = null,
@@ -32,12 +32,12 @@ export function dotsOf(
         <th scope="row">${name}</th>
         <td>
           <svg viewBox="0 0 ${WIDTH} ${ROW}" width="${WIDTH}" height="${ROW}" role="img">
-            <title>${runs.length} runs, median ${showValue(metric, middle)}</title>
+            <title>${runs.length} runs, median ${formatMetricValue(metric, middle)}</title>
             <line class="axis" x1="${EDGE}" x2="${WIDTH - EDGE}" y1="${ROW / 2}" y2="${ROW / 2}" />
             ${runs.map(
               ({ about, value }) =>
                 html`<circle cx="${x(value)}" cy="${ROW / 2}" r="5">
-                  <title>${about}: ${showValue(metric, value)}</title>
+                  <title>${about}: ${formatMetricValue(metric, value)}</title>
                 </circle>`,
             )}
             ${
@@ -53,7 +53,7 @@ export function dotsOf(
             }
           </svg>
         </td>
-        <td>${showValue(metric, middle)}</td>
+        <td>${formatMetricValue(metric, middle)}</td>
       </tr>`;
     })}
     ${last}
@@ -61,7 +61,7 @@ export function dotsOf(
 }
 
 /** Draws the ratio of two variants and its confidence interval, centred on 1. */
-export function intervalOf(ratio: {
+export function renderInterval(ratio: {
   readonly ratio: number | null;
   readonly low: number | null;
   readonly high: number | null;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
-import { leadershipOf } from './elections.ts';
+import { measureLeadership } from './elections.ts';
 
 const status = (seconds: number, term: number | null): ClusterEvent => ({
   time: seconds * 1e9,
@@ -41,25 +41,25 @@ const fault = (kind: string): ClusterEvent => ({
 
 test('elections before and after the workload do not count as unnecessary', () => {
   const events = [status(1, 0), status(2, 3), stage(3, 'run'), status(4, 3), stage(9, 'heal')];
-  expect(leadershipOf([...events, status(10, 5)]).needlessElections).toBe(0);
+  expect(measureLeadership([...events, status(10, 5)]).needlessElections).toBe(0);
 });
 
 test('elections and split votes count as unnecessary unless a fault explains them', () => {
   const events = [status(1, 1), stage(2, 'run'), status(5, 2), status(11, 3), status(20, 5)];
-  expect(leadershipOf([...events, fault('kill')]).needlessElections).toBe(3);
+  expect(measureLeadership([...events, fault('kill')]).needlessElections).toBe(3);
 });
 
 test('an election during a slow-link fault counts as unnecessary', () => {
   const events = [status(1, 1), stage(2, 'run'), status(11, 2)];
-  expect(leadershipOf([...events, fault('slow')]).needlessElections).toBe(1);
-  expect(leadershipOf([...events, fault('kill')]).needlessElections).toBe(0);
+  expect(measureLeadership([...events, fault('slow')]).needlessElections).toBe(1);
+  expect(measureLeadership([...events, fault('kill')]).needlessElections).toBe(0);
 });
 
 test('the election count is null for a store that reports no terms', () => {
-  expect(leadershipOf([stage(2, 'run'), status(3, null)]).needlessElections).toBeNull();
+  expect(measureLeadership([stage(2, 'run'), status(3, null)]).needlessElections).toBeNull();
 });
 
 test('leaderless time runs from the start of a fault until a new leader is seen', () => {
-  expect(leadershipOf([fault('kill')]).leaderlessNs).toBe(0.5e9);
-  expect(leadershipOf([]).leaderlessNs).toBeNull();
+  expect(measureLeadership([fault('kill')]).leaderlessNs).toBe(0.5e9);
+  expect(measureLeadership([]).leaderlessNs).toBeNull();
 });

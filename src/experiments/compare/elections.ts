@@ -2,7 +2,7 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { RECOVERY_NS } from '../../analysis/statistics/phase.ts';
 
-export interface LeadershipFigures {
+export interface LeadershipMetrics {
   /** Elections and split votes that no fault explains; null if the target reports no terms. */
   readonly needlessElections: number | null;
   /** The mean time from a leader fault until a new leader was seen; null without such faults. */
@@ -13,12 +13,15 @@ export interface LeadershipFigures {
  * A leader survives these faults if the election timeout is long enough. An election during one of
  * them is therefore blamed on the timeout, not on the fault.
  */
-const LEADER_STAYS: ReadonlySet<string> = new Set(['slow', 'bandwidth', 'loss']);
+const LEADER_PRESERVING_FAULTS: ReadonlySet<string> = new Set(['slow', 'bandwidth', 'loss']);
 
 /** @param events - the events of `cluster.jsonl`, in order */
-export function leadershipOf(events: readonly ClusterEvent[]): LeadershipFigures {
+export function measureLeadership(events: readonly ClusterEvent[]): LeadershipMetrics {
   const faults: FaultRecord[] = events.flatMap((event) => (event.type === 'fault' ? [event] : []));
-  return { needlessElections: needlessElections(events, faults), leaderlessNs: leaderless(faults) };
+  return {
+    needlessElections: needlessElections(events, faults),
+    leaderlessNs: meanLeaderlessNs(faults),
+  };
 }
 
 function needlessElections(
@@ -34,20 +37,21 @@ function needlessElections(
     const { term, time } = event;
     // Elections before the workload starts or after it ends do not affect clients.
     const isCounted = stage === 'run' && termMax !== null && term > termMax;
-    if (isCounted && !faults.some((fault) => explains(fault, time))) count += term - (termMax ?? 0);
+    if (isCounted && !faults.some((fault) => explainsElection(fault, time)))
+      count += term - (termMax ?? 0);
     termMax = Math.max(termMax ?? 0, term);
   }
   return termMax === null ? null : count;
 }
 
 /** Recovery counts as part of a fault, because a rejoining node may start an election. */
-function explains(fault: FaultRecord, time: number): boolean {
-  if (fault.outcome !== 'injected' || LEADER_STAYS.has(fault.kind)) return false;
+function explainsElection(fault: FaultRecord, time: number): boolean {
+  if (fault.outcome !== 'injected' || LEADER_PRESERVING_FAULTS.has(fault.kind)) return false;
   const beganNs = fault.startedNs - (fault.injectionNs ?? 0);
   return time >= beganNs && time <= fault.healedNs + RECOVERY_NS;
 }
 
-function leaderless(faults: readonly FaultRecord[]): number | null {
+function meanLeaderlessNs(faults: readonly FaultRecord[]): number | null {
   const times = faults.flatMap((fault) =>
     fault.outcome === 'injected' && fault.leader !== null && fault.election !== null
       ? [fault.election.atNs - fault.startedNs]

@@ -17,7 +17,7 @@ const DIFFERENCE_LARGE = 0.05;
 
 /** Sums the operation counts of several runs. Returns null if no run recorded any. */
 export function sumOperations(runs: readonly MeasuredRun[]): OperationCounts | null {
-  const counts = countsOf(runs);
+  const counts = collectCounts(runs);
   return counts.length === 0 ? null : sumCounts(counts);
 }
 
@@ -29,7 +29,10 @@ export function failsMoreOften(
   runs: readonly MeasuredRun[],
   others: readonly MeasuredRun[],
 ): boolean {
-  const [own, other] = [estimate(countsOf(runs)), estimate(countsOf(others))];
+  const [own, other] = [
+    estimateErrorRate(collectCounts(runs)),
+    estimateErrorRate(collectCounts(others)),
+  ];
   if (own === undefined || other === undefined) return false;
   const difference = own.mean - other.mean;
   const exceeds = (variance: number): boolean =>
@@ -42,16 +45,16 @@ export function failsMoreOften(
 }
 
 /** Returns `60.2 %`, or `-` if the error rate is unknown. */
-export function showErrorRate(counts: OperationCounts | null): string {
+export function formatErrorRate(counts: OperationCounts | null): string {
   return counts === null ? '-' : formatPercent(errorRateOf(counts));
 }
 
-function countsOf(runs: readonly MeasuredRun[]): readonly OperationCounts[] {
+function collectCounts(runs: readonly MeasuredRun[]): readonly OperationCounts[] {
   return runs.flatMap(({ operations }) => operations ?? []).filter(({ started }) => started > 0);
 }
 
 /** Statistics of the error rates of several runs. Both variances are variances of the mean. */
-interface Estimate {
+interface ErrorRateEstimate {
   readonly mean: number;
   readonly min: number;
   readonly max: number;
@@ -61,7 +64,7 @@ interface Estimate {
   readonly runVariance: number;
 }
 
-function estimate(counts: readonly OperationCounts[]): Estimate | undefined {
+function estimateErrorRate(counts: readonly OperationCounts[]): ErrorRateEstimate | undefined {
   if (counts.length === 0) return undefined;
   const shares = counts.map(errorRateOf);
   const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;

@@ -1,11 +1,11 @@
 import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 import type { RunView } from '../run/view.ts';
 
 /** The message printed when a signal interrupts a series of runs. */
-export const ON_SIGNAL =
+export const INTERRUPT_MESSAGE =
   'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
 
 const BAR_COLUMNS = 24;
@@ -13,7 +13,7 @@ const BAR_COLUMNS = 24;
 const TABLE_LINES_MAX = 16;
 
 /** Shows the progress of a series of runs. On a terminal, the progress line is redrawn in place. */
-export class ComparisonView {
+export class SeriesView {
   readonly #screen: Screen;
   readonly #block: LiveBlock | undefined;
 
@@ -26,28 +26,28 @@ export class ComparisonView {
   }
 
   /** Prints a permanent message. */
-  say(text: string): void {
+  print(text: string): void {
     if (this.#block === undefined) this.#screen.write(text);
-    else this.#block.say(text);
+    else this.#block.print(text);
   }
 
   /** Returns the view of one run. `table` is drawn above its progress line. */
-  ofRun(title: string, table: readonly string[] = []): RunView {
+  createRunView(title: string, table: readonly string[] = []): RunView {
     const block = this.#block;
     const shown = table.slice(0, TABLE_LINES_MAX);
     const draw = (progress: string): void => block?.draw([...shown, `  ${title}  ${progress}`]);
     return {
       progressIntervalNs: 1_000_000_000,
-      say: (text) => this.say(text),
-      progress: (progress) => draw(progressText(progress)),
-      stage: () => draw(bar(0, BAR_COLUMNS)),
+      print: (text) => this.print(text),
+      progress: (progress) => draw(formatProgress(progress)),
+      stage: () => draw(progressBar(0, BAR_COLUMNS)),
       close: () => block?.erase(),
     };
   }
 }
 
-function progressText({ elapsedNs, totalNs, okPerSecond, p50Ns }: RunProgress): string {
+function formatProgress({ elapsedNs, totalNs, okPerSecond, p50Ns }: RunProgress): string {
   const share = totalNs > 0 ? elapsedNs / totalNs : 0;
   const latency = okPerSecond > 0 ? `p50 ${formatDuration(p50Ns)}` : 'no successful operations';
-  return `${bar(share, BAR_COLUMNS)}  ${Math.round(okPerSecond)} ok/s   ${latency}`;
+  return `${progressBar(share, BAR_COLUMNS)}  ${Math.round(okPerSecond)} ok/s   ${latency}`;
 }

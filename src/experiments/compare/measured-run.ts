@@ -1,4 +1,4 @@
-import { leadershipOf } from './elections.ts';
+import { measureLeadership } from './elections.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { readRunRecord, type RunRecord } from '../../report/index.ts';
@@ -8,13 +8,13 @@ import { countUnsent } from '../../analysis/statistics/load.ts';
 import {
   NEVER_SENT,
   type OperationCounts,
-  Tally,
+  OperationCounter,
 } from '../../analysis/statistics/operation-counts.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { summarizeRun } from '../outcome/count-run.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
 
 /** Runs with these exit codes still have valid measurements. */
-const MEASURED: ReadonlySet<number> = new Set([
+const MEASURABLE_EXITS: ReadonlySet<number> = new Set([
   EXIT.pass,
   EXIT.violation,
   EXIT.unknown,
@@ -25,7 +25,7 @@ const MEASURED: ReadonlySet<number> = new Set([
 /** Reads a run directory as a row of a comparison. Only a completed run gets metric values. */
 export async function readMeasuredRun(
   directory: string,
-  place: Pick<MeasuredRun, 'variant' | 'pair'>,
+  position: Pick<MeasuredRun, 'variant' | 'pair'>,
   metrics: readonly ComparedMetric[],
   exitOfRun?: ExitCode,
 ): Promise<MeasuredRun> {
@@ -37,20 +37,20 @@ export async function readMeasuredRun(
     excused = [],
     anomalies,
   } = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
-  const isWhole = MEASURED.has(exit) && outcome?.interrupted === false;
+  const isComplete = MEASURABLE_EXITS.has(exit) && outcome?.interrupted === false;
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
   return {
-    ...place,
+    ...position,
     seed: manifest?.seed ?? '',
     directory,
     startedAt: manifest?.startedAt ?? null,
     exit,
-    kept: keptOf(isPromised || verdict?.valid, isWhole),
-    values: isWhole ? valuesOf(record, metrics) : {},
+    kept: decideConsistency(isPromised || verdict?.valid, isComplete),
+    values: isComplete ? measureMetrics(record, metrics) : {},
     why,
     excused,
-    operations: isWhole ? countOperations(record) : null,
+    operations: isComplete ? countOperations(record) : null,
     program: manifest === undefined ? null : formatProgram(manifest),
   };
 }
@@ -65,22 +65,28 @@ function countOperations({ statistics, load }: RunRecord): OperationCounts | nul
     { outcome: 'unanswered', kind: 'info', count: info },
     { outcome: 'unanswered', kind: NEVER_SENT, count: load === undefined ? 0 : countUnsent(load) },
   ] as const;
-  const tally = new Tally(Infinity);
+  const tally = new OperationCounter(Infinity);
   const errorKinds = errors.filter(({ count }) => count > 0).map((one) => ({ ...one, maxNs: 0 }));
   tally.add({ succeeded: ok, errorKinds });
   return tally.counts();
 }
 
 /** An incomplete run can show a violation, but it cannot show the absence of one. */
-function keptOf(valid: boolean | 'unknown' | undefined, isWhole: boolean): boolean | null {
+function decideConsistency(
+  valid: boolean | 'unknown' | undefined,
+  isComplete: boolean,
+): boolean | null {
   if (valid === false) return false;
-  return valid === true && isWhole ? true : null;
+  return valid === true && isComplete ? true : null;
 }
 
-function valuesOf(record: RunRecord, metrics: readonly ComparedMetric[]): MeasuredRun['values'] {
+function measureMetrics(
+  record: RunRecord,
+  metrics: readonly ComparedMetric[],
+): MeasuredRun['values'] {
   const { statistics, load, paths } = record;
   if (statistics === undefined) return {};
-  const leadership = leadershipOf(parseClusterLog(paths.cluster));
+  const leadership = measureLeadership(parseClusterLog(paths.cluster));
   return Object.fromEntries(
     metrics.map((one) => [one.name, one.of({ statistics, leadership, load })]),
   );

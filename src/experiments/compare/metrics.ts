@@ -1,12 +1,16 @@
-import { type ClientMetric, measure, nameOf } from '../../harness/threshold-result.ts';
-import { EVERY_F, parseMetric, unitOf } from '../../harness/threshold.ts';
+import {
+  type ClientMetric,
+  measureMetric,
+  formatMetricName,
+} from '../../harness/threshold-result.ts';
+import { EVERY_F, parseMetric, metricUnit } from '../../harness/threshold.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { LoadReport } from '../../analysis/statistics/load.ts';
-import type { LeadershipFigures } from './elections.ts';
+import type { LeadershipMetrics } from './elections.ts';
 
-export interface RunFigures {
+export interface RunMeasurements {
   readonly statistics: RunStatisticsSnapshot;
-  readonly leadership: LeadershipFigures;
+  readonly leadership: LeadershipMetrics;
   readonly load: LoadReport | undefined;
 }
 
@@ -18,10 +22,10 @@ export interface ComparedMetric {
   readonly unit: ThresholdResult['unit'];
   readonly isLowerBetter: boolean;
   /** Returns the value for one run, or null if the run has nothing to measure. */
-  readonly of: (run: RunFigures) => number | null;
+  readonly of: (run: RunMeasurements) => number | null;
 }
 
-const OF_NODES: readonly ComparedMetric[] = [
+const LEADERSHIP_METRICS: readonly ComparedMetric[] = [
   {
     name: 'leaderless',
     title: 'time without a leader',
@@ -63,25 +67,22 @@ const TITLES: Readonly<Record<string, string>> = {
  *
  * @param functions - the operation names of the workload
  */
-export function metricNamed(
-  text: string,
-  functions: readonly string[],
-): ComparedMetric | undefined {
-  const ofNodes = [CPU, ...OF_NODES].find(({ name }) => name === text.trim());
-  if (ofNodes !== undefined) return ofNodes;
+export function findMetric(text: string, functions: readonly string[]): ComparedMetric | undefined {
+  const nodeMetric = [CPU, ...LEADERSHIP_METRICS].find(({ name }) => name === text.trim());
+  if (nodeMetric !== undefined) return nodeMetric;
   const metric = parseMetric(text, functions);
-  return metric === undefined || metric.type === 'staleness' ? undefined : ofClients(metric);
+  return metric === undefined || metric.type === 'staleness' ? undefined : toComparedMetric(metric);
 }
 
-function ofClients(metric: ClientMetric): ComparedMetric {
-  const name = nameOf(metric);
+function toComparedMetric(metric: ClientMetric): ComparedMetric {
+  const name = formatMetricName(metric);
   return {
     name,
     title: TITLES[name] ?? name,
-    unit: unitOf(metric),
+    unit: metricUnit(metric),
     isLowerBetter: metric.type === 'latency' || metric.type === 'unavailable',
     of: ({ statistics }) => {
-      const measured = measure(metric, statistics);
+      const measured = measureMetric(metric, statistics);
       return typeof measured === 'number' ? measured : null;
     },
   };
@@ -90,17 +91,17 @@ function ofClients(metric: ClientMetric): ComparedMetric {
 const LATENCY = { type: 'latency', f: EVERY_F } as const;
 
 /** Smaller values are raised to this floor, so that a ratio with 0 is defined. */
-export function floorOf({ unit }: ComparedMetric): number {
+export function metricFloor({ unit }: ComparedMetric): number {
   return { ns: 1000, ratio: 0.001, perSecond: 0.1, count: 0.5 }[unit];
 }
 
 /** Returns the default metrics. The first one is the primary metric. */
-export function usualMetrics(hasFaults: boolean): readonly [ComparedMetric, ...ComparedMetric[]] {
-  const p50 = ofClients({ ...LATENCY, statistic: 'p50' });
-  const p99 = ofClients({ ...LATENCY, statistic: 'p99' });
-  const rate = ofClients({ type: 'rate', f: EVERY_F });
-  const unavailable = ofClients({ type: 'unavailable', f: EVERY_F });
+export function defaultMetrics(hasFaults: boolean): readonly [ComparedMetric, ...ComparedMetric[]] {
+  const p50 = toComparedMetric({ ...LATENCY, statistic: 'p50' });
+  const p99 = toComparedMetric({ ...LATENCY, statistic: 'p99' });
+  const rate = toComparedMetric({ type: 'rate', f: EVERY_F });
+  const unavailable = toComparedMetric({ type: 'unavailable', f: EVERY_F });
   return hasFaults
-    ? [unavailable, ...OF_NODES, p50, p99, rate]
-    : [p50, p99, CPU, rate, ...OF_NODES.filter(({ name }) => name === 'elections')];
+    ? [unavailable, ...LEADERSHIP_METRICS, p50, p99, rate]
+    : [p50, p99, CPU, rate, ...LEADERSHIP_METRICS.filter(({ name }) => name === 'elections')];
 }

@@ -11,8 +11,8 @@ export interface PlannedRun {
  * Returns the two runs of a pair in random order. With a fixed order, a machine that slows down
  * over time would always penalize the second variant. Pair numbers start at 1.
  */
-export function runsOfPair(seed: string, number: number): readonly PlannedRun[] {
-  const ofPair = `${seed}-${number}`;
-  const runs = ([0, 1] as const).map((variant) => ({ variant, seed: ofPair }));
-  return makeRandom(ofPair).fork('order').shuffle(runs);
+export function planPair(seed: string, number: number): readonly PlannedRun[] {
+  const pairSeed = `${seed}-${number}`;
+  const runs = ([0, 1] as const).map((variant) => ({ variant, seed: pairSeed }));
+  return makeRandom(pairSeed).fork('order').shuffle(runs);
 }

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import type { MeasuredRun } from './comparison-report.ts';
-import { compared, refusing } from './testing/compared.ts';
-import { comparisonDocument } from './document.ts';
+import { sampleComparison, withFailedOperations } from './testing/sample-comparison.ts';
+import { buildComparisonDocument } from './document.ts';
 import { decideComparison } from './outcome.ts';
-import { comparisonText } from './text.ts';
+import { formatComparisonText } from './text.ts';
 
 /** Compares 20 pairs in which the second variant has `times` the latency of the first. */
 function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun> = () => ({})) {
-  const result = compared({ times, pairs: 20, change });
+  const result = sampleComparison({ times, pairs: 20, change });
   const outcome = decideComparison(result, []);
-  const { answer } = comparisonDocument(result, { directory: null, outcome }).primary;
-  return { exit: outcome.exit, answer, text: comparisonText(result, outcome) };
+  const { answer } = buildComparisonDocument(result, { directory: null, outcome }).primary;
+  return { exit: outcome.exit, answer, text: formatComparisonText(result, outcome) };
 }
 
 test('a comparison exits with 4 if the second variant is worse, and with 0 if it is better', () => {
@@ -29,28 +29,32 @@ test.each([1, 2, 3, 5, 6])(
 );
 
 test('a variant with a higher error rate is a regression even if its latency is lower', () => {
-  const { exit, answer, text } = decide(0.5, ({ variant }) => refusing(600 * variant));
+  const { exit, answer, text } = decide(0.5, ({ variant }) => withFailedOperations(600 * variant));
   expect([exit, answer]).toEqual([4, 'cannot tell']);
   expect(text).toContain('disqualified: its operations fail more often (60 % against 0 %)');
   expect(text).toMatch(/error rate of all runs +0 % +60 % +clearly higher/);
   expect(text).toContain('12000 failed, 0 unanswered (error rate 60 %): 12000 × overloaded');
-  expect(decide(1, ({ variant }) => refusing(20 * variant)).exit).toBe(4);
+  expect(decide(1, ({ variant }) => withFailedOperations(20 * variant)).exit).toBe(4);
 });
 
 test('a comparison is inconclusive if the first variant is faster but fails more operations', () => {
-  const { exit, answer } = decide(2, ({ variant }) => refusing(600 * (1 - variant)));
+  const { exit, answer } = decide(2, ({ variant }) => withFailedOperations(600 * (1 - variant)));
   expect([exit, answer]).toEqual([2, 'cannot tell']);
 });
 
 test('similar error rates or one disturbed run do not disqualify a variant', () => {
-  expect(decide(0.5, ({ variant }) => refusing(100 + 5 * variant)).answer).toBe('better');
-  const disturbed = decide(0.5, ({ variant, pair }) => refusing(pair === 4 ? 300 * variant : 0));
+  expect(decide(0.5, ({ variant }) => withFailedOperations(100 + 5 * variant)).answer).toBe(
+    'better',
+  );
+  const disturbed = decide(0.5, ({ variant, pair }) =>
+    withFailedOperations(pair === 4 ? 300 * variant : 0),
+  );
   expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
 });
 
 test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as significant at 12', () => {
   const rowAt = (pairs: number, times: number): string | undefined => {
-    const result = compared({
+    const result = sampleComparison({
       times: 1,
       pairs,
       change: ({ variant, pair, values }) => {
@@ -58,7 +62,7 @@ test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as s
         return { values: { ...values, p99: 70e6 * times ** variant * noise } };
       },
     });
-    const text = comparisonText(result, decideComparison(result, []));
+    const text = formatComparisonText(result, decideComparison(result, []));
     return text.split('\n').find((line) => line.includes('p99 latency'));
   };
   expect(rowAt(8, 7)).toMatch(/too few pairs$/);
@@ -67,10 +71,14 @@ test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as s
 });
 
 test('a higher error rate decides a comparison that has too few pairs for its metric', () => {
-  const result = compared({ times: 1, pairs: 4, change: ({ variant }) => refusing(300 * variant) });
+  const result = sampleComparison({
+    times: 1,
+    pairs: 4,
+    change: ({ variant }) => withFailedOperations(300 * variant),
+  });
   const outcome = decideComparison(result, []);
   expect(outcome.exit).toBe(4);
-  expect(comparisonText(result, outcome)).toMatch(
+  expect(formatComparisonText(result, outcome)).toMatch(
     /^new against old: worse: operations fail more often/,
   );
 });
@@ -79,6 +87,6 @@ test.each([
   ['a few very bad runs', (pair: number) => (pair <= 2 ? 800 : 0)],
   ['errors in every run, in very different numbers', (pair: number) => (pair === 1 ? 400 : 5)],
 ])('%s disqualify a variant', (_, failed) => {
-  const found = decide(0.5, ({ variant, pair }) => refusing(variant * failed(pair)));
+  const found = decide(0.5, ({ variant, pair }) => withFailedOperations(variant * failed(pair)));
   expect(found).toMatchObject({ exit: 4, answer: 'cannot tell' });
 });

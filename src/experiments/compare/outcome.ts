@@ -1,7 +1,11 @@
-import { answerOf, describeAnswer } from './answer.ts';
-import { type ComparisonResult, describeErrorRegression, findVeto } from './result.ts';
+import { decideAnswer, describeAnswer } from './answer.ts';
+import {
+  type ComparisonResult,
+  describeErrorRegression,
+  findDisqualifiedLeader,
+} from './result.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { decideOutcome, type Reason, type SetOutcome } from '../outcome/outcome.ts';
+import { decideOutcome, type FailureReason, type SetOutcome } from '../outcome/outcome.ts';
 
 /**
  * Decides the exit code of a comparison: 4 if the second variant is worse or fails more often, 2 if
@@ -11,7 +15,7 @@ import { decideOutcome, type Reason, type SetOutcome } from '../outcome/outcome.
  */
 export function decideComparison(
   result: ComparisonResult,
-  problems: readonly Reason[],
+  problems: readonly FailureReason[],
 ): SetOutcome {
   const { runs, names } = result;
   return decideOutcome(
@@ -20,11 +24,11 @@ export function decideComparison(
   );
 }
 
-function reasonsOfAnswer(result: ComparisonResult): readonly Reason[] {
+function reasonsOfAnswer(result: ComparisonResult): readonly FailureReason[] {
   const { report, names } = result;
-  const answer = answerOf(report.primary);
+  const answer = decideAnswer(report.primary);
   const text = describeAnswer(report.primary);
-  const regression = (why: string): Reason => ({
+  const regression = (why: string): FailureReason => ({
     exit: EXIT.regression,
     subject: names[1],
     text: why,
@@ -34,7 +38,7 @@ function reasonsOfAnswer(result: ComparisonResult): readonly Reason[] {
   if (errors !== undefined) return [errors, ...(answer === 'worse' ? [text] : [])].map(regression);
   if (answer === 'cannot tell') return [{ exit: EXIT.unknown, subject: null, text }];
   if (answer !== 'worse') return [];
-  const veto = findVeto(result, report.primary);
+  const veto = findDisqualifiedLeader(result, report.primary);
   if (veto === undefined) return [regression(text)];
   // The first variant may be faster only because of the defect that disqualifies it.
   const doubt = `its ${report.primary.metric.title} is not a fair reference: ${veto.why}`;

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { compared } from './testing/compared.ts';
-import { NASTY } from '../../report/testing/sample-run.ts';
+import { sampleComparison } from './testing/sample-comparison.ts';
+import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
 import { decideComparison } from './outcome.ts';
 import { comparisonPage } from './page.ts';
 import { runsCsv } from './runs-csv.ts';
 
-const result = compared({ times: 0.8, pairs: 20, names: ['old', NASTY] });
+const result = sampleComparison({ times: 0.8, pairs: 20, names: ['old', HOSTILE_TEXT] });
 
 test('the comparison page shows every run as a dot and escapes variant names', () => {
   const page = comparisonPage(result, decideComparison(result, []));

@@ -5,8 +5,8 @@ import { type Html, html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
-import { type DotRow, dotsOf, intervalOf } from './dots.ts';
-import { detailsOf } from './text.ts';
+import { type DotRow, renderDotPlot, renderInterval } from './dots.ts';
+import { describeDetails } from './text.ts';
 
 const STYLE = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
@@ -45,15 +45,15 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
   const parts = [primary, ...others].map((one) => {
     const difference = html`<tr>
       <th scope="row">difference</th>
-      <td>${intervalOf(one.comparison)}</td>
+      <td>${renderInterval(one.comparison)}</td>
       <td>${describeDifference(one)}</td>
     </tr>`;
-    return dotsOf(one.metric, rowsOf(result, one), difference);
+    return renderDotPlot(one.metric, toDotRows(result, one), difference);
   });
-  return renderPlotPage(describeResult(result).headline, outcome, detailsOf(result), parts);
+  return renderPlotPage(describeResult(result).headline, outcome, describeDetails(result), parts);
 }
 
-function rowsOf(
+function toDotRows(
   { names, runs }: ComparisonResult,
   { metric }: MetricComparison,
 ): readonly DotRow[] {

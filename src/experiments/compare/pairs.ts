@@ -1,12 +1,12 @@
 import { compareRuns, isMeasured, type MeasuredRun, runsOfVariant } from './comparison-report.ts';
-import { runsOfPair } from './order.ts';
-import { type ComparisonResult, describeVerdict, type Ending } from './result.ts';
+import { planPair } from './order.ts';
+import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
 import type { RunSeries } from './series.ts';
-import type { KeptRuns } from './baseline-file.ts';
+import type { BaselineRuns } from './baseline-file.ts';
 
 /** A comparison stops after this many failed runs of a variant, or if its first run fails. */
-const FAILED_MAX = 3;
+const FAILED_RUNS_MAX = 3;
 
 /** The validated options of a comparison that performs runs. */
 export interface ComparisonOptions {
@@ -14,7 +14,7 @@ export interface ComparisonOptions {
   readonly precision: number;
   readonly maxTime: { readonly text: string; readonly ns: number };
   /** Stored runs of the first variant. If present, only the second variant is run. */
-  readonly baseline?: KeptRuns | undefined;
+  readonly baseline?: BaselineRuns | undefined;
 }
 
 /** Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. */
@@ -30,7 +30,7 @@ export async function comparePairsOfRuns(
   const elapsedNs = (): number => (performance.now() - beganMs) * 1e6;
   let report = compareRuns(runs, plan.metrics, precision);
   let pairNs: number | undefined;
-  const ended = (ending: Ending): ComparisonResult => {
+  const ended = (ending: StopReason): ComparisonResult => {
     const names = [base.name, other.name] as const;
     return { names, runs, report, precision, ending, pairNs };
   };
@@ -38,7 +38,7 @@ export async function comparePairsOfRuns(
     if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
     const known = baseline?.runs[pair - 1];
     // A baseline omits runs that did not pass, so its pair numbers may have gaps.
-    for (const planned of runsOfPair(seed, known?.pair ?? pair)) {
+    for (const planned of planPair(seed, known?.pair ?? pair)) {
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
       if (known !== undefined && planned.variant === 0) {
         runs.push({ ...known, pair });
@@ -51,19 +51,19 @@ export async function comparePairsOfRuns(
       const run = await series.measure(template, { ...planned, pair, resultsDir, title });
       if (series.counts(run)) runs.push(run);
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      if (isHopeless(runs, variant)) return ended({ type: 'failed', variant });
+      if (keepsFailing(runs, variant)) return ended({ type: 'failed', variant });
     }
     report = compareRuns(runs, plan.metrics, precision);
     pairNs = elapsedNs() / pair;
-    view.say(`pair ${pair}  ${describeVerdict(ended({ type: 'known' }))}\n`);
+    view.print(`pair ${pair}  ${describeVerdict(ended({ type: 'known' }))}\n`);
     const { isDone, answer } = report.primary.comparison;
     if (isDone) return ended({ type: answer === 'unknown' ? 'too-many' : 'known' });
     if (elapsedNs() >= maxTime.ns) return ended({ type: 'time', maxTime: maxTime.text });
   }
 }
 
-function isHopeless(runs: readonly MeasuredRun[], variant: number): boolean {
-  const its = runsOfVariant(runs, variant);
-  const failed = its.filter((run) => !isMeasured(run));
-  return failed.length >= FAILED_MAX || failed.length === its.length;
+function keepsFailing(runs: readonly MeasuredRun[], variant: number): boolean {
+  const variantRuns = runsOfVariant(runs, variant);
+  const failed = variantRuns.filter((run) => !isMeasured(run));
+  return failed.length >= FAILED_RUNS_MAX || failed.length === variantRuns.length;
 }

@@ -1,6 +1,6 @@
 import type { ComparedMetric } from './metrics.ts';
-import { metricNamed, usualMetrics } from './metrics.ts';
-import { parseVariant, partSettings, type Variant, variantOfSetting } from './variants.ts';
+import { findMetric, defaultMetrics } from './metrics.ts';
+import { parseVariant, groupSettings, type Variant, variantOfSetting } from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import {
@@ -23,7 +23,7 @@ export async function planComparison(
   request: SeriesRequest<CompareFlags>,
 ): Promise<ComparisonPlan> {
   const { flags } = request;
-  const { common, variants } = variantsOf(flags);
+  const { common, variants } = readVariants(flags);
   const shared = buildSharedArgs(request, common);
   const plan = async (variant: Variant): Promise<PlannedVariant> => ({
     name: variant.name,
@@ -32,7 +32,7 @@ export async function planComparison(
   const planned = [await plan(variants[0]), await plan(variants[1])] as const;
   const hasFaults = planned.some(({ config }) => config.plan.length > 0);
   const { functions } = planned[0].config.workload;
-  const metrics = metricsWith(flags.metric, usualMetrics(hasFaults), functions);
+  const metrics = selectMetrics(flags.metric, defaultMetrics(hasFaults), functions);
   return { variants: planned, metrics };
 }
 
@@ -47,11 +47,11 @@ export function readVariant(text: string): Variant {
   });
 }
 
-function variantsOf({ set, variant: texts }: CompareFlags): {
+function readVariants({ set, variant: texts }: CompareFlags): {
   readonly common: readonly string[];
   readonly variants: readonly [Variant, Variant];
 } {
-  const { common, varied } = partSettings(set);
+  const { common, varied } = groupSettings(set);
   const named = texts.map(readVariant);
   const ofSettings = [...varied].flatMap(([name, values]) =>
     values.map((value) => variantOfSetting(name, value)),
@@ -89,15 +89,15 @@ function variantsOf({ set, variant: texts }: CompareFlags): {
 }
 
 /** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */
-export function metricsWith(
+export function selectMetrics(
   named: string | undefined,
-  usual: readonly [ComparedMetric, ...ComparedMetric[]],
+  defaults: readonly [ComparedMetric, ...ComparedMetric[]],
   functions: readonly string[],
 ): ComparisonPlan['metrics'] {
-  if (named === undefined) return usual;
-  const primary = metricNamed(named, functions);
+  if (named === undefined) return defaults;
+  const primary = findMetric(named, functions);
   if (primary !== undefined) {
-    return [primary, ...usual.filter(({ name }) => name !== primary.name)];
+    return [primary, ...defaults.filter(({ name }) => name !== primary.name)];
   }
   throw usageError({
     code: 'GONG-E344',

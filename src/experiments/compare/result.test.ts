@@ -1,31 +1,31 @@
 import { expect, test } from 'vitest';
 import { describeResult } from './result.ts';
-import { compared } from './testing/compared.ts';
+import { sampleComparison } from './testing/sample-comparison.ts';
 
 test('a variant with lower latency is reported as better, and one with higher latency as worse', () => {
-  expect(describeResult(compared({ times: 0.8, pairs: 20 })).headline).toMatch(
+  expect(describeResult(sampleComparison({ times: 0.8, pairs: 20 })).headline).toMatch(
     /^new against old: better: median latency 20 % lower \(\d+ to \d+ %\)$/,
   );
-  expect(describeResult(compared({ times: 1.25, pairs: 20 })).headline).toMatch(
+  expect(describeResult(sampleComparison({ times: 1.25, pairs: 20 })).headline).toMatch(
     /: worse: .* 25 % higher/,
   );
 });
 
 test('a result of "no difference" states the largest difference that is still possible', () => {
-  expect(describeResult(compared({ times: 1, pairs: 30 })).headline).toMatch(
+  expect(describeResult(sampleComparison({ times: 1, pairs: 30 })).headline).toMatch(
     /: no difference above [1-5] % in median latency$/,
   );
 });
 
 test('a comparison with too few pairs is inconclusive', () => {
-  expect(describeResult(compared({ times: 0.8, pairs: 2 })).headline).toMatch(
+  expect(describeResult(sampleComparison({ times: 0.8, pairs: 2 })).headline).toMatch(
     /: cannot tell yet from median latency: too few pairs$/,
   );
 });
 
 test('a faster variant with violations is disqualified, and its violations are counted', () => {
   const { headline, correctness } = describeResult(
-    compared({ times: 0.8, pairs: 20, kept: false }),
+    sampleComparison({ times: 0.8, pairs: 20, kept: false }),
   );
   expect(headline).toMatch(/new leads in median latency, but is disqualified: it violated/);
   expect(correctness).toEqual([

@@ -1,20 +1,20 @@
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { type Answer, answerOf, describeAnswer } from './answer.ts';
+import { type ComparisonAnswer, decideAnswer, describeAnswer } from './answer.ts';
 import {
   type ComparisonReport,
   type MeasuredRun,
   type MetricComparison,
-  programsOf,
+  listPrograms,
   runsOfVariant,
 } from './comparison-report.ts';
-import { correctnessOf, describeCorrectness } from './correctness.ts';
+import { countViolations, describeCorrectness } from './correctness.ts';
 import { describeHigherErrorRate, findDisqualification } from './disqualify.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
 import { plural } from '../../lib/text.ts';
 
 /** Why a comparison stopped. */
-export type Ending =
+export type StopReason =
   /** The result is conclusive. */
   | { readonly type: 'known' }
   /** The pair limit was reached: the difference is too small, or the runs vary too much. */
@@ -32,7 +32,7 @@ export interface ComparisonResult {
   readonly runs: readonly MeasuredRun[];
   readonly report: ComparisonReport;
   readonly precision: number;
-  readonly ending: Ending;
+  readonly ending: StopReason;
   /** The mean duration of a pair; undefined if no pair was run. */
   readonly pairNs: number | undefined;
 }
@@ -52,14 +52,14 @@ export function describeResult(result: ComparisonResult): {
       const text = describe(variant);
       return text === undefined || text === '' ? [] : [`${name}: ${text}`];
     });
-  const programs = programsOf(runs);
+  const programs = listPrograms(runs);
   return {
     headline: `${other} against ${base}: ${describeVerdict(result)}`,
     ending: describeEnding(result),
-    correctness: perVariant((variant) => describeCorrectness(correctnessOf(runs, variant))),
+    correctness: perVariant((variant) => describeCorrectness(countViolations(runs, variant))),
     errors: perVariant((variant) => summarizeErrors(sumOperations(runsOfVariant(runs, variant)))),
     programs: (programs.length > 1
-      ? perVariant((variant) => programsOf(runsOfVariant(runs, variant)).join('; '))
+      ? perVariant((variant) => listPrograms(runsOfVariant(runs, variant)).join('; '))
       : programs
     ).map((program) => `tested ${program}`),
   };
@@ -69,11 +69,11 @@ export function describeResult(result: ComparisonResult): {
 export function describeVerdict(result: ComparisonResult): string {
   const { names, report, pairNs } = result;
   const { primary } = report;
-  const veto = findVeto(result, primary);
+  const veto = findDisqualifiedLeader(result, primary);
   if (veto !== undefined) {
     return `${names[veto.variant]} leads in ${primary.metric.title}, but is disqualified: ${veto.why}`;
   }
-  const errors = answerOf(primary) === 'worse' ? undefined : describeErrorRegression(result);
+  const errors = decideAnswer(primary) === 'worse' ? undefined : describeErrorRegression(result);
   return errors === undefined ? describeAnswer(primary, pairNs) : `worse: ${errors}`;
 }
 
@@ -89,11 +89,11 @@ export function describeErrorRegression({ runs }: ComparisonResult): string | un
 }
 
 /** Returns the variant that leads in this metric but is disqualified, if any. */
-export function findVeto(
+export function findDisqualifiedLeader(
   { runs }: ComparisonResult,
   one: MetricComparison,
 ): { readonly variant: 0 | 1; readonly why: string } | undefined {
-  const answer = answerOf(one);
+  const answer = decideAnswer(one);
   if (answer !== 'better' && answer !== 'worse') return undefined;
   const variant = answer === 'better' ? 1 : 0;
   const why = findDisqualification(runsOfVariant(runs, variant), [
@@ -103,8 +103,8 @@ export function findVeto(
 }
 
 /** Returns the answer for one metric. It is inconclusive if the leading variant is disqualified. */
-export function finalAnswer(result: ComparisonResult, one: MetricComparison): Answer {
-  return findVeto(result, one) === undefined ? answerOf(one) : 'cannot tell';
+export function finalAnswer(result: ComparisonResult, one: MetricComparison): ComparisonAnswer {
+  return findDisqualifiedLeader(result, one) === undefined ? decideAnswer(one) : 'cannot tell';
 }
 
 function describeEnding({ ending, report, precision, names }: ComparisonResult): string {

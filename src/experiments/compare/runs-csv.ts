@@ -12,7 +12,7 @@ export function runsCsv(
   const rows = runs.map((run) => [
     textCell(names[run.variant]),
     run.pair,
-    ...runCells(run, metrics),
+    ...runCsvFields(run, metrics),
   ]);
   return stringify([['variant', 'pair', ...runColumns(metrics)], ...rows]);
 }
@@ -25,7 +25,10 @@ export function runColumns(metrics: readonly ComparedMetric[]): readonly string[
   return ['seed', 'started_at', 'exit', 'violated', 'directory', ...titles, ...COUNTS];
 }
 
-export function runCells(run: MeasuredRun, metrics: readonly ComparedMetric[]): readonly unknown[] {
+export function runCsvFields(
+  run: MeasuredRun,
+  metrics: readonly ComparedMetric[],
+): readonly unknown[] {
   return [
     textCell(run.seed),
     run.startedAt ?? '',

@@ -5,7 +5,7 @@ import { runError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRun, performRun } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
-import { type ComparisonView, ON_SIGNAL } from './live.ts';
+import { type SeriesView, INTERRUPT_MESSAGE } from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import type { ComparedMetric } from './metrics.ts';
 
@@ -61,12 +61,12 @@ interface SeriesRun extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
 /** Performs and measures the runs of a series, and handles signals until it is disposed. */
 export class RunSeries implements Disposable {
   readonly signals: Signals;
-  readonly view: ComparisonView;
+  readonly view: SeriesView;
   readonly #perform: PerformRun;
   readonly #metrics: readonly ComparedMetric[];
 
-  constructor(request: SeriesRequest, view: ComparisonView, metrics: readonly ComparedMetric[]) {
-    this.signals = onSignals(ON_SIGNAL, (text) => view.say(text));
+  constructor(request: SeriesRequest, view: SeriesView, metrics: readonly ComparedMetric[]) {
+    this.signals = onSignals(INTERRUPT_MESSAGE, (text) => view.print(text));
     this.view = view;
     this.#perform = request.perform ?? performRun;
     this.#metrics = metrics;
@@ -75,7 +75,7 @@ export class RunSeries implements Disposable {
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
   async measure({ args, flags }: RunTemplate, run: SeriesRun): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
-    const view = this.view.ofRun(run.title, run.table);
+    const view = this.view.createRunView(run.title, run.table);
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
       const unknown = { directory: null, startedAt: null };
       return { variant, pair, seed, ...unknown, exit, kept: null, values: {}, why };
@@ -89,7 +89,7 @@ export class RunSeries implements Disposable {
       if (directory === undefined) return unmeasured(exit, null);
       return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
     } catch (error) {
-      view.say(failureMessage(error));
+      view.print(failureMessage(error));
       const { code, what } = runError(error);
       return unmeasured(exitCodeOf(error), `${code} ${what}`);
     }

@@ -1,8 +1,8 @@
-import { describeDifference, showValue } from './answer.ts';
+import { describeDifference, formatMetricValue } from './answer.ts';
 import { runsOfVariant } from './comparison-report.ts';
-import { sumOperations, failsMoreOften, showErrorRate } from './error-rate.ts';
+import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
-import { fenced, plain, table } from '../../report/markdown.ts';
+import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatTable } from '../../report/text/table.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
@@ -25,55 +25,55 @@ export function describeComparisonPlan(
   ].join('\n');
 }
 
-export function comparisonText(result: ComparisonResult, outcome: SetOutcome): string {
+export function formatComparisonText(result: ComparisonResult, outcome: SetOutcome): string {
   const lines = [
     describeResult(result).headline,
-    ...formatTable([headerOf(result), ...rowsOf(result)]).map((line) => `  ${line}`),
-    ...detailsOf(result),
+    ...formatTable([buildHeader(result), ...buildRows(result)]).map((line) => `  ${line}`),
+    ...describeDetails(result),
   ];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
 
 /** Formats the result for a pull request. `command` repeats the comparison, if any command can. */
-export function comparisonMarkdown(
+export function formatComparisonMarkdown(
   result: ComparisonResult,
   outcome: SetOutcome,
   command: string | undefined,
 ): string {
   return [
-    `**${plain(describeResult(result).headline)}**`,
+    `**${escapeMarkdown(describeResult(result).headline)}**`,
     '',
     ...outcomeMarkdown(outcome),
-    ...table(headerOf(result), rowsOf(result)),
+    ...markdownTable(buildHeader(result), buildRows(result)),
     '',
-    ...detailsOf(result).map((line) => `- ${plain(line)}`),
-    ...(command === undefined ? [] : ['', ...fenced([command], 'sh')]),
+    ...describeDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
+    ...(command === undefined ? [] : ['', ...codeBlock([command], 'sh')]),
     '',
   ].join('\n');
 }
 
 /** Returns the lines that every report format prints below the metrics. */
-export function detailsOf(result: ComparisonResult): readonly string[] {
+export function describeDetails(result: ComparisonResult): readonly string[] {
   const { errors, correctness, programs, ending } = describeResult(result);
   return [...errors, ...correctness, ...programs, ending];
 }
 
-function headerOf({ names }: ComparisonResult): readonly string[] {
+function buildHeader({ names }: ComparisonResult): readonly string[] {
   return ['median of runs', ...names, 'difference'];
 }
 
-function rowsOf({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
+function buildRows({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
   const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
   return [
     ...[report.primary, ...report.others].map((one) => [
       one.metric.title,
-      ...one.medians.map((median) => showValue(one.metric, median)),
+      ...one.medians.map((median) => formatMetricValue(one.metric, median)),
       describeDifference(one),
     ]),
     [
       'error rate of all runs',
-      ...[base, other].map((each) => showErrorRate(sumOperations(each))),
+      ...[base, other].map((each) => formatErrorRate(sumOperations(each))),
       failsMoreOften(other, base) ? 'clearly higher' : lower,
     ],
   ];

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { parseVariant, partSettings } from './variants.ts';
+import { parseVariant, groupSettings } from './variants.ts';
 
 test('a setting with two values is varied, and a setting with one value applies to all runs', () => {
-  const { common, varied } = partSettings(['a=1', 'b=x=y', 'a=2']);
+  const { common, varied } = groupSettings(['a=1', 'b=x=y', 'a=2']);
   expect(common).toEqual(['b=x=y']);
   expect([...varied]).toEqual([['a', ['1', '2']]]);
 });
@@ -23,7 +23,7 @@ test.each(['quick', 'quick:', ': a=1', 'a=1 b=2', ''])(
 
 test.each(['--defect vote-twice', '--defect=vote-twice'])(
   'a variant with %s shows the planted bug in its name',
-  (words) => {
-    expect(parseVariant(`bad: ${words} a=1`)?.name).toBe('bad (planted bug vote-twice)');
+  (args) => {
+    expect(parseVariant(`bad: ${args} a=1`)?.name).toBe('bad (planted bug vote-twice)');
   },
 );

@@ -7,22 +7,24 @@ export interface Variant {
   readonly words: readonly string[];
 }
 
-export interface SettingsOfRuns {
+export interface GroupedSettings {
   readonly common: readonly string[];
   /** The settings with two or more values, in command-line order. */
   readonly varied: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Separates `name=value` settings that have one value from those that have several. */
-export function partSettings(pairs: readonly string[]): SettingsOfRuns {
+export function groupSettings(pairs: readonly string[]): GroupedSettings {
   const values = new Map<string, string[]>();
   for (const [name, value] of pairs.map(splitSetting)) {
     values.set(name, [...(values.get(name) ?? []), value]);
   }
   const all = [...values];
   return {
-    common: all.flatMap(([name, its]) => (its.length === 1 ? [`${name}=${its[0] ?? ''}`] : [])),
-    varied: new Map(all.filter(([, its]) => its.length > 1)),
+    common: all.flatMap(([name, settingValues]) =>
+      settingValues.length === 1 ? [`${name}=${settingValues[0] ?? ''}`] : [],
+    ),
+    varied: new Map(all.filter(([, settingValues]) => settingValues.length > 1)),
   };
 }
 
@@ -39,12 +41,12 @@ export function parseVariant(text: string): Variant | undefined {
   const [, name = '', rest = ''] = match ?? [];
   if (match === null) return undefined;
   const words = splitArgs(rest);
-  const bug = plantedIn(words);
+  const bug = findDefectArg(words);
   return { name: bug === undefined ? name : `${name} (planted bug ${bug})`, words };
 }
 
 /** The variant's name includes its planted bug, so that nobody mistakes it for the real store. */
-function plantedIn(words: readonly string[]): string | undefined {
-  const at = words.findIndex((word) => /^--defect(=|$)/.test(word));
+function findDefectArg(words: readonly string[]): string | undefined {
+  const at = words.findIndex((arg) => /^--defect(=|$)/.test(arg));
   return at < 0 ? undefined : (words[at]?.split('=')[1] ?? words[at + 1]);
 }

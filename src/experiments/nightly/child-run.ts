@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { RunError } from '../../results/cluster-log.ts';
 import { SEND_ERRORS } from '../../report/text/print-failure.ts';
-import { DEFECT_ALONE } from '../run/defect-words.ts';
+import { NO_DEFECT_ARGS_ENV } from '../run/defect-args.ts';
 
 export interface ChildRun<Result = RunJson> {
   /** Null if the child was killed by a signal. */
@@ -19,16 +19,16 @@ export interface ChildRun<Result = RunJson> {
 /**
  * Runs a Gong command in a child process, so that a crash of one run cannot stop the suite.
  *
- * @param words - the arguments after `gong`, without `--json`
+ * @param args - the arguments after `gong`, without `--json`
  * @param signal - interrupts the child like Ctrl-C: it heals faults, stops and saves its results
  */
 export async function runChild<Result = RunJson>(
-  words: readonly string[],
+  args: readonly string[],
   signal: AbortSignal,
 ): Promise<ChildRun<Result>> {
-  const beganMs = performance.now();
-  const [, door = ''] = process.argv;
-  const child = spawn(process.execPath, [door, ...words, '--json'], {
+  const startMs = performance.now();
+  const [, entryPoint = ''] = process.argv;
+  const child = spawn(process.execPath, [entryPoint, ...args, '--json'], {
     // The IPC channel carries the child's errors. It closes when this process is killed, and the child then ends.
     stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
     // Otherwise every child would write its own CI annotations and job summary.
@@ -38,7 +38,7 @@ export async function runChild<Result = RunJson>(
       GITHUB_STEP_SUMMARY: '',
       [SEND_ERRORS]: '1',
       // A self-test run uses only the suite's options, not the defaults of its planted bug.
-      [DEFECT_ALONE]: '1',
+      [NO_DEFECT_ARGS_ENV]: '1',
     },
   });
   const interrupt = (): void => void child.kill('SIGINT');
@@ -53,9 +53,9 @@ export async function runChild<Result = RunJson>(
   signal.removeEventListener('abort', interrupt);
   return {
     exit,
-    result: parsed(await stdout) as Result | undefined,
+    result: parseResult(await stdout) as Result | undefined,
     errors,
-    seconds: (performance.now() - beganMs) / 1e3,
+    seconds: (performance.now() - startMs) / 1e3,
   };
 }
 
@@ -65,7 +65,7 @@ export function describeFirstError({
 }: Pick<ChildRun, 'errors'>): string | undefined {
   if (first === undefined) return undefined;
   const [headline = ''] = first.what.split('\n');
-  return `${first.code}  ${onOneLine(headline)}`;
+  return `${first.code}  ${escapeToOneLine(headline)}`;
 }
 
 /** A target file runs in the child and may send messages of its own. */
@@ -75,7 +75,7 @@ function isRunError(message: unknown): message is RunError {
 }
 
 /** Parses the last JSON line, because a target file may print to standard output before it. */
-function parsed(stdout: string): unknown {
+function parseResult(stdout: string): unknown {
   try {
     return JSON.parse(
       stdout.split('\n').findLast((line) => line.startsWith('{"schema":')) ?? stdout,

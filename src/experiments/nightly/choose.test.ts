@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
-import type { Cell } from './cells.ts';
+import type { Combination } from './combinations.ts';
 import { chooseRun } from './choose.ts';
-import type { PastRun } from './night-log.ts';
+import type { LoggedRun } from './log.ts';
 
-const cells: readonly Cell[] = ['a', 'b', 'c'].map((id) => ({ id, target: id, options: {} }));
+const cells: readonly Combination[] = ['a', 'b', 'c'].map((id) => ({
+  id,
+  target: id,
+  options: {},
+}));
 const now = { night: 'tonight', versionOf: () => 'v1', fresh: 'new' };
 
-function ran(cell: string, at: number, more: Partial<PastRun> = {}): PastRun {
+function ran(cell: string, at: number, more: Partial<LoggedRun> = {}): LoggedRun {
   const common = { type: 'run', night: 'before', seed: `s${at}`, purpose: 'search' } as const;
   return { ...common, cell, at: `2026-12-0${at}`, seconds: 20, exit: 0, version: 'v1', ...more };
 }

@@ -4,17 +4,17 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { digestOf, takeWebhook } from './digest.ts';
-import type { NightFinding, NightResult } from './result.ts';
+import { formatDigest, takeWebhook } from './digest.ts';
+import type { NightlyFinding, NightlyResult } from './result.ts';
 
-const FINDING: NightFinding = {
+const FINDING: NightlyFinding = {
   name: 'store: <!channel> `rm`\n@all',
   sentence: 'a read returned 1, but 2 was written before',
   runs: [],
   again: null,
 };
 
-const NIGHT: NightResult = {
+const NIGHT: NightlyResult = {
   schema: 1,
   night: '20261221T020000Z-nightly',
   suite: 'nightly',
@@ -52,13 +52,13 @@ async function webhook(answer: RequestListener): Promise<string> {
 }
 
 /** Sends the digest to the URL and returns the printed warnings. */
-async function saidOf(address: string): Promise<string> {
+async function sendAndCapture(address: string): Promise<string> {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', address);
-  let said = '';
-  const send = takeWebhook((line) => (said += line));
+  let warnings = '';
+  const send = takeWebhook((line) => (warnings += line));
   await send(NIGHT);
-  expect(said).not.toContain('secret');
-  return said;
+  expect(warnings).not.toContain('secret');
+  return warnings;
 }
 
 test('the digest is posted once, as JSON with a text field', async () => {
@@ -69,14 +69,14 @@ test('the digest is posted once, as JSON with a text field', async () => {
       response.end('ok');
     });
   });
-  expect(await saidOf(address)).toBe('');
-  expect(bodies).toEqual([['POST', 'application/json', { text: digestOf(NIGHT) }]]);
+  expect(await sendAndCapture(address)).toBe('');
+  expect(bodies).toEqual([['POST', 'application/json', { text: formatDigest(NIGHT) }]]);
 });
 
 test("the digest has at most ten lines and escapes chat mentions in the store's output", () => {
   vi.stubEnv('GITHUB_RUN_ID', undefined);
   vi.stubEnv('CI_JOB_URL', 'https://ci.example/jobs/7');
-  const lines = digestOf(NIGHT).split('\n');
+  const lines = formatDigest(NIGHT).split('\n');
   expect(lines).toHaveLength(10);
   expect(lines).toContain(
     "- `store: ‹!channel› 'rm' @all: a read returned 1, but 2 was written before`",
@@ -91,22 +91,22 @@ test('the webhook URL is removed from the environment that runs inherit', () => 
 });
 
 test('without a webhook, no digest is sent and no warning is printed', async () => {
-  expect(await saidOf('')).toBe('');
+  expect(await sendAndCapture('')).toBe('');
 });
 
 test.each([
   ['rejects the digest', 403, 'status 403'],
   ['redirects', 302, 'status 302'],
-])('a webhook that %s causes a warning that omits its URL', async (_name, status, says) => {
+])('a webhook that %s causes a warning that omits its URL', async (_name, status, expected) => {
   const address = await webhook((_request, response) => {
     response.writeHead(status, { location: '/elsewhere' }).end();
   });
-  expect(await saidOf(address)).toContain(says);
+  expect(await sendAndCapture(address)).toContain(expected);
 });
 
 test('a webhook that closes the connection causes a warning', async () => {
   const address = await webhook((request) => request.socket.destroy());
-  expect(await saidOf(address)).toContain('cannot be reached');
+  expect(await sendAndCapture(address)).toContain('cannot be reached');
 });
 
 test('a webhook that never responds times out', async () => {
@@ -115,14 +115,14 @@ test('a webhook that never responds times out', async () => {
     .spyOn(AbortSignal, 'timeout')
     .mockReturnValue(AbortSignal.abort(new DOMException('', 'TimeoutError')));
   onTestFinished(() => soon.mockRestore());
-  expect(await saidOf(address)).toContain('within 10 s');
+  expect(await sendAndCapture(address)).toContain('within 10 s');
 });
 
 test('an invalid webhook URL is reported before the suite starts', () => {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', 'chat.example/secret');
-  const said: string[] = [];
-  takeWebhook((line) => void said.push(line));
-  expect(said).toEqual([expect.stringMatching(/GONG-E420.*https:\/\/\n$/)]);
+  const warnings: string[] = [];
+  takeWebhook((line) => void warnings.push(line));
+  expect(warnings).toEqual([expect.stringMatching(/GONG-E420.*https:\/\/\n$/)]);
 });
 
 test('credentials in the webhook URL are sent as basic authentication', async () => {
@@ -131,7 +131,7 @@ test('credentials in the webhook URL are sent as basic authentication', async ()
     sent.push(request.headers.authorization);
     response.end();
   });
-  expect(await saidOf(address.replace('//', '//ci:secret%40@'))).toBe('');
+  expect(await sendAndCapture(address.replace('//', '//ci:secret%40@'))).toBe('');
   expect(sent).toEqual([`Basic ${btoa('ci:secret@')}`]);
 });
 
@@ -157,9 +157,9 @@ test.each(['http://', ''])('HTTP_PROXY=%shost is used unless NO_PROXY matches', 
   const { host, requests } = await startProxy();
   const address = await webhook((_request, response) => response.end());
   vi.stubEnv('HTTP_PROXY', `${scheme}${host}`);
-  expect(await saidOf(address)).toBe('');
+  expect(await sendAndCapture(address)).toBe('');
   vi.stubEnv('NO_PROXY', '127.0.0.1');
-  expect(await saidOf(address)).toBe('');
+  expect(await sendAndCapture(address)).toBe('');
   expect(requests).toEqual([`POST ${address}`]);
 });
 
@@ -167,6 +167,6 @@ test("a tunnel that HTTPS_PROXY refuses is reported without the proxy's password
   const { host, requests } = await startProxy();
   const address = (await webhook(() => {})).replace('http:', 'https:');
   vi.stubEnv('HTTPS_PROXY', `http://ci:secret@${host}`);
-  expect(await saidOf(address)).toMatch(/GONG-E420.*proxy refused.*407.*HTTPS_PROXY/);
+  expect(await sendAndCapture(address)).toMatch(/GONG-E420.*proxy refused.*407.*HTTPS_PROXY/);
   expect(requests).toEqual([`CONNECT ${new URL(address).host}`]);
 });

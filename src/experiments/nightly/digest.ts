@@ -1,39 +1,41 @@
 import { plural } from '../../lib/text.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { printable, shortened } from '../../report/markdown.ts';
-import type { NightResult } from './result.ts';
-import { describePower } from './text.ts';
+import { sanitizeLine, truncate } from '../../report/markdown.ts';
+import type { NightlyResult } from './result.ts';
+import { describeSelfTests } from './text.ts';
 import { postJson } from './webhook.ts';
 
-const VARIABLE = 'GONG_DIGEST_WEBHOOK';
+const WEBHOOK_VARIABLE = 'GONG_DIGEST_WEBHOOK';
 const TIMEOUT_MS = 10_000;
 const PROXY_HINT = '; behind a proxy, check HTTPS_PROXY, HTTP_PROXY and NO_PROXY';
-const FINDINGS_TOLD = 4;
+const FINDINGS_LISTED = 4;
 const LENGTH_MAX = 200;
 
 /** Posts the digest of a nightly run to a chat. It never throws, so it cannot fail the run. */
-export type SendDigest = (result: NightResult) => Promise<void>;
+export type SendDigest = (result: NightlyResult) => Promise<void>;
 
 /**
  * Reads the webhook URL and removes it from the environment. The URL is a secret, so child
  * processes must not inherit it and no message may quote it.
  *
- * @param say - receives a warning if the digest cannot be sent
+ * @param warn - receives a warning if the digest cannot be sent
  */
-export function takeWebhook(say: (text: string) => void): SendDigest {
-  const address = process.env[VARIABLE] ?? '';
-  delete process.env[VARIABLE];
+export function takeWebhook(warn: (text: string) => void): SendDigest {
+  const address = process.env[WEBHOOK_VARIABLE] ?? '';
+  delete process.env[WEBHOOK_VARIABLE];
   if (address === '') return async () => {};
-  const fail = (why: string): void => say(`GONG-E420  no digest was sent: ${why}\n`);
+  const fail = (why: string): void => warn(`GONG-E420  no digest was sent: ${why}\n`);
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     // The warning is printed now rather than after hours of testing.
-    say(`GONG-E420  no digest will be sent: ${VARIABLE} must be a URL that starts with https://\n`);
+    warn(
+      `GONG-E420  no digest will be sent: ${WEBHOOK_VARIABLE} must be a URL that starts with https://\n`,
+    );
     return async () => {};
   }
   return async (result) => {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     try {
-      const status = await postJson(new URL(address), { text: digestOf(result) }, signal);
+      const status = await postJson(new URL(address), { text: formatDigest(result) }, signal);
       if (status < 200 || status > 299) fail(`the webhook responded with status ${status}`);
     } catch (error) {
       fail(
@@ -56,18 +58,18 @@ function explainError(error: unknown): string {
 }
 
 /** Summarizes a nightly run in at most ten lines. */
-export function digestOf(result: NightResult): string {
+export function formatDigest(result: NightlyResult): string {
   const { findings, problems, cells, exit, night } = result;
   const runs = cells.reduce((sum, cell) => sum + cell.runs, 0);
-  const more = findings.length - FINDINGS_TOLD;
-  const link = jobPage();
+  const more = findings.length - FINDINGS_LISTED;
+  const link = ciJobUrl();
   return [
     `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` +
       `${quote(night)}`,
     `${plural(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
-    describePower(result),
+    describeSelfTests(result),
     ...findings
-      .slice(0, FINDINGS_TOLD)
+      .slice(0, FINDINGS_LISTED)
       .map(({ name, sentence }) => `- ${quote(sentence === null ? name : `${name}: ${sentence}`)}`),
     ...(more > 0 ? [`- and ${more} more`] : []),
     ...(problems.length > 0 ? [`${plural(problems.length, 'problem')}: see the summary`] : []),
@@ -75,7 +77,7 @@ export function digestOf(result: NightResult): string {
   ].join('\n');
 }
 
-function jobPage(): string | undefined {
+function ciJobUrl(): string | undefined {
   const { env } = process;
   const run = env['GITHUB_RUN_ID'];
   return run === undefined
@@ -85,6 +87,6 @@ function jobPage(): string | undefined {
 
 /** Quotes text so that chats do not interpret `<!channel>`, `@all` or links in it. */
 function quote(text: string): string {
-  const plain = printable(shortened(text, LENGTH_MAX));
+  const plain = sanitizeLine(truncate(text, LENGTH_MAX));
   return `\`${plain.replaceAll('<', '‹').replaceAll('>', '›').replaceAll('`', "'")}\``;
 }

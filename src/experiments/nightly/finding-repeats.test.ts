@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { PastRun } from './night-log.ts';
+import type { LoggedRun } from './log.ts';
 import { sampleRun } from '../../report/testing/sample-run.ts';
-import { FindingRepeats } from './finding-repeats.ts';
+import { FindingReproducer } from './finding-repeats.ts';
 
 const FINDING = 'raft: not linearizable';
 
@@ -14,23 +14,23 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const base = { type: 'run', night: 'n', cell: 'c', seed: '7', at: '', seconds: 1 } as const;
   const search = { ...base, purpose: 'search', exit: 1, version: 'v', finding: FINDING } as const;
-  const runs: PastRun[] = [{ ...search, directory: run.paths.root }];
+  const runs: LoggedRun[] = [{ ...search, directory: run.paths.root }];
   const options = { target: 'raft', nemesis: 'partition:leader-minority' };
-  const repeats = new FindingRepeats({
-    cells: [{ id: 'c', target: 'raft', options }],
+  const repeats = new FindingReproducer({
+    combinations: [{ id: 'c', target: 'raft', options }],
     folder,
     runs: () => runs,
   });
-  const again = (attempt: string, exit: number): PastRun => {
+  const again = (attempt: string, exit: number): LoggedRun => {
     return { ...search, purpose: 'repeat', attempt, exit };
   };
 
   const simple = await repeats.next(FINDING);
-  expect(simple?.words).toEqual(['--target', 'raft', '--seed', '7', '--nemesis', 'none']);
+  expect(simple?.args).toEqual(['--target', 'raft', '--seed', '7', '--nemesis', 'none']);
   for (let i = 0; i < 8; i++) runs.push(again(simple?.name ?? '', 0));
   const whole = await repeats.next(FINDING);
   expect(whole).toMatchObject({ name: 'with all of its faults', isKnown: false });
-  const file = whole?.words.at(-1) ?? '';
+  const file = whole?.args.at(-1) ?? '';
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     schema: 1,
     faults: [{ kind: 'partition', shape: 'leader-minority', atNs: 1e9, durationNs: 6e9 }],
@@ -43,9 +43,9 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
 test('a finding whose run directory was deleted cannot be reproduced', async () => {
   const base = { night: 'n', cell: 'c', seed: '7', at: '', seconds: 1, exit: 1, version: 'v' };
   const directory = path.join(tmpdir(), 'gong-no-such-run');
-  const run: PastRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
-  const cells = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
-  const repeats = new FindingRepeats({ cells, folder: tmpdir(), runs: () => [run] });
+  const run: LoggedRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
+  const combinations = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
+  const repeats = new FindingReproducer({ combinations, folder: tmpdir(), runs: () => [run] });
   expect(await repeats.next(FINDING)).toBeUndefined();
   expect(await repeats.best(FINDING)).toBeUndefined();
 });

@@ -2,50 +2,56 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { type Cell, wordsOf } from './cells.ts';
-import type { PastRun } from './night-log.ts';
-import { type Attempt, bestAttempt, type FaultsKnown, nextAttempt, type Tried } from './repeats.ts';
+import { type Combination, optionsToArgs } from './combinations.ts';
+import type { LoggedRun } from './log.ts';
+import {
+  type Attempt,
+  bestAttempt,
+  type RunFaults,
+  nextAttempt,
+  type AttemptCounts,
+} from './repeats.ts';
 import { reportJson } from '../../report/index.ts';
-import { cannotWrite } from '../../results/write-error.ts';
-import { culprits } from '../../results/verdict.ts';
+import { writeError } from '../../results/write-error.ts';
+import { findCulprits } from '../../results/verdict.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { readRecord } from './run-facts.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
 /** The history and the cluster log record the same fault within this time of each other. */
-const SAME_NS = 1_000_000_000;
+const SAME_FAULT_NS = 1_000_000_000;
 
 /** The data needed to reproduce a failed run. */
 interface FailedRun {
   readonly faults: readonly InjectedFault[];
-  readonly known: FaultsKnown;
+  readonly known: RunFaults;
   /** The arguments of `gong run`, without the faults. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly prefix: string;
 }
 
-export interface Repeat {
+export interface Reproduction {
   readonly name: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
 /** Tracks the attempts to reproduce each finding, and chooses the next and the best attempt. */
-export class FindingRepeats {
-  readonly #cells: readonly Cell[];
+export class FindingReproducer {
+  readonly #cells: readonly Combination[];
   readonly #folder: string;
-  readonly #runs: () => readonly PastRun[];
+  readonly #runs: () => readonly LoggedRun[];
   readonly #failed = new Map<string, FailedRun>();
 
   /** `folder` receives the schedule files, and `runs` returns the runs so far. */
-  constructor(parts: {
-    readonly cells: readonly Cell[];
+  constructor(options: {
+    readonly combinations: readonly Combination[];
     readonly folder: string;
-    readonly runs: () => readonly PastRun[];
+    readonly runs: () => readonly LoggedRun[];
   }) {
-    this.#cells = parts.cells;
-    this.#folder = parts.folder;
-    this.#runs = parts.runs;
+    this.#cells = options.combinations;
+    this.#folder = options.folder;
+    this.#runs = options.runs;
   }
 
   /**
@@ -54,25 +60,30 @@ export class FindingRepeats {
    *
    * @throws UserError (`infrastructure`, GONG-E041)
    */
-  async next(finding: string): Promise<(Repeat & { readonly isKnown: boolean }) | undefined> {
+  async next(finding: string): Promise<(Reproduction & { readonly isKnown: boolean }) | undefined> {
     const failed = await this.#failedRun(finding);
     if (failed === undefined) return undefined;
     const next = nextAttempt(failed.known, this.#tried(finding));
     if (next.type !== 'try') return undefined;
-    return { ...(await repeatWith(failed, next.attempt)), isKnown: next.known !== undefined };
+    return {
+      ...(await writeReproduction(failed, next.attempt)),
+      isKnown: next.known !== undefined,
+    };
   }
 
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
-  async best(finding: string): Promise<(Repeat & { readonly tried: Tried }) | undefined> {
+  async best(
+    finding: string,
+  ): Promise<(Reproduction & { readonly tried: AttemptCounts }) | undefined> {
     const failed = await this.#failedRun(finding);
     if (failed === undefined) return undefined;
     const { attempt, tried } = bestAttempt(failed.known, this.#tried(finding));
-    return { ...(await repeatWith(failed, attempt)), tried };
+    return { ...(await writeReproduction(failed, attempt)), tried };
   }
 
-  #tried(finding: string): ReadonlyMap<string, Tried> {
+  #tried(finding: string): ReadonlyMap<string, AttemptCounts> {
     const runs = this.#runs().filter((run) => run.purpose === 'repeat' && run.finding === finding);
-    const tried = new Map<string, Tried>();
+    const tried = new Map<string, AttemptCounts>();
     for (const { attempt = '', exit } of runs) {
       const { runs: count, failed } = tried.get(attempt) ?? { runs: 0, failed: 0 };
       const hasFailed = exit === EXIT.violation || exit === EXIT.nodeCrashed;
@@ -93,20 +104,20 @@ export class FindingRepeats {
     if (run === undefined || cell === undefined || record === undefined) return undefined;
     const { faults, verdict } = reportJson(record, []);
     const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
-    const [culprit] = verdict === null ? [] : culprits(verdict);
+    const [culprit] = verdict === null ? [] : findCulprits(verdict);
     const isInForce = (fault: InjectedFault): boolean =>
       (culprit?.faults ?? []).some(
         ({ kind, startTime }) =>
-          kind === fault.kind && Math.abs(startTime - fault.startedNs) < SAME_NS,
+          kind === fault.kind && Math.abs(startTime - fault.startedNs) < SAME_FAULT_NS,
       );
     const { nemesis: _nemesis, ...rest } = cell.options;
     const failed = {
       faults: injected,
       known: {
         count: injected.length,
-        inForce: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
+        active: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
       },
-      words: [...wordsOf(rest), '--seed', run.seed],
+      args: [...optionsToArgs(rest), '--seed', run.seed],
       prefix: path.join(this.#folder, `finding-${[...findings].indexOf(finding) + 1}`),
     };
     this.#failed.set(finding, failed);
@@ -114,22 +125,22 @@ export class FindingRepeats {
   }
 }
 
-async function repeatWith(
-  { faults, words, prefix }: FailedRun,
+async function writeReproduction(
+  { faults, args, prefix }: FailedRun,
   { name, faults: some }: Attempt,
-): Promise<Repeat> {
-  if (some.length === 0) return { name, words: [...words, '--nemesis', 'none'] };
+): Promise<Reproduction> {
+  if (some.length === 0) return { name, args: [...args, '--nemesis', 'none'] };
   const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;
-  const written = faults.filter((_, i) => some.includes(i + 1)).map(scheduled);
+  const written = faults.filter((_, i) => some.includes(i + 1)).map(toScheduleEntry);
   try {
     await writeFile(file, `${JSON.stringify({ schema: 1, faults: written }, null, 2)}\n`);
   } catch (cause) {
-    throw cannotWrite(file, cause);
+    throw writeError(file, cause);
   }
-  return { name, words: [...words, '--schedule', file] };
+  return { name, args: [...args, '--schedule', file] };
 }
 
-function scheduled({ kind, shape, atNs, durationNs, victims, value }: InjectedFault): object {
+function toScheduleEntry({ kind, shape, atNs, durationNs, victims, value }: InjectedFault): object {
   const fault = { kind, shape, atNs, durationNs };
   // Another node may be the leader next time, so the shape selects the node again.
   return shape.includes('leader') ? fault : { ...fault, nodes: victims, value };

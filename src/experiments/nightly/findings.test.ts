@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { findingsOf, nameCrash, nameViolation } from './findings.ts';
-import type { PastRun } from './night-log.ts';
+import { groupFindings, nameCrash, nameViolation } from './findings.ts';
+import type { LoggedRun } from './log.ts';
 
-function violation(workload: string, kind: AnomalyKind, cell: string = workload): PastRun {
+function violation(workload: string, kind: AnomalyKind, cell: string = workload): LoggedRun {
   const finding = nameViolation({ target: 'store', workload, kind });
   const run = { night: 'n', seed: '1', at: '', seconds: 1, exit: 1, version: 'v' };
   return { ...run, type: 'run', purpose: 'search', cell, finding, anomaly: kind };
 }
 
-function countByName(...runs: readonly PastRun[]): Record<string, number> {
-  return Object.fromEntries(findingsOf(runs).map((each) => [each.name, each.runs.length]));
+function countByName(...runs: readonly LoggedRun[]): Record<string, number> {
+  return Object.fromEntries(groupFindings(runs).map((each) => [each.name, each.runs.length]));
 }
 
 test('crashes that differ only in addresses and numbers get the same name', () => {

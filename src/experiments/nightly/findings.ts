@@ -1,19 +1,19 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { PastRun } from './night-log.ts';
+import type { LoggedRun } from './log.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
 export interface Finding {
   /** A name such as `store: not linearizable (register, stale-read)`. */
   readonly name: string;
-  readonly runs: readonly PastRun[];
+  readonly runs: readonly LoggedRun[];
 }
 
 const FATAL_LINE_MAX = 120;
 
 /** Groups the search runs by finding. The finding with the most runs comes first. */
-export function findingsOf(runs: readonly PastRun[]): readonly Finding[] {
+export function groupFindings(runs: readonly LoggedRun[]): readonly Finding[] {
   const searches = runs.filter(({ purpose }) => purpose === 'search');
-  const grouped = Map.groupBy(searches, (run) => (moreSpecific(run, searches) ?? run).finding);
+  const grouped = Map.groupBy(searches, (run) => (findRunWithCause(run, searches) ?? run).finding);
   return [...grouped]
     .flatMap(([name, own]) => (name === undefined ? [] : [{ name, runs: own }]))
     .toSorted((a, b) => b.runs.length - a.runs.length);
@@ -25,7 +25,7 @@ const CAUSES: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
 };
 
-function moreSpecific(run: PastRun, searches: readonly PastRun[]): PastRun | undefined {
+function findRunWithCause(run: LoggedRun, searches: readonly LoggedRun[]): LoggedRun | undefined {
   const causes = run.anomaly === undefined ? [] : (CAUSES[run.anomaly] ?? []);
   return causes
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))

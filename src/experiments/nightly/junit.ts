@@ -2,11 +2,11 @@ import { meaningOfExit } from '../../report/index.ts';
 import { type Suite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
 import { writeXml } from '../../report/xml.ts';
 import { outcomeSuite } from '../outcome/render.ts';
-import type { NightResult } from './result.ts';
+import type { NightlyResult } from './result.ts';
 import { describeCrashes, describePrograms } from './text.ts';
 
 /** Formats the reasons, findings, combinations and self-tests of a nightly run as JUnit XML. */
-export function nightJunit(result: NightResult): string {
+export function nightlyJunit(result: NightlyResult): string {
   const { suite, startedAt, night, exit } = result;
   const facts = {
     packageName: `gong.${suite}`,
@@ -30,7 +30,7 @@ export function nightJunit(result: NightResult): string {
   });
 }
 
-function findings({ findings: all }: NightResult): Suite {
+function findings({ findings: all }: NightlyResult): Suite {
   const cases = all.map(({ name, sentence, again, runs }): TestCase => {
     const message = sentence ?? name;
     const details = [message, ...(again === null ? [] : [again.command])].concat(
@@ -42,7 +42,7 @@ function findings({ findings: all }: NightResult): Suite {
 }
 
 /** Each combination gets the result of its most severe reason. */
-function cells(result: NightResult): Suite {
+function cells(result: NightlyResult): Suite {
   const cases = result.cells.map(({ cell: name, runs }): TestCase => {
     const reasons = result.reasons.filter(({ subject }) => subject === name);
     if (runs === 0 && reasons.length === 0) {
@@ -55,7 +55,7 @@ function cells(result: NightResult): Suite {
 }
 
 /** Self-test runs do not decide the exit code, so their crashes are not failures. */
-function crashes(result: NightResult): Suite {
+function crashes(result: NightlyResult): Suite {
   const cases = describeCrashes(result).map((message): TestCase => ({
     name: message,
     result: { type: 'skipped', message },
@@ -63,7 +63,7 @@ function crashes(result: NightResult): Suite {
   return { name: 'crashes in self-test runs', seconds: 0, cases };
 }
 
-function controls({ controls: { planted, found }, blind }: NightResult): Suite {
+function controls({ controls: { planted, found }, blind }: NightlyResult): Suite {
   if (planted === 0) return { name: 'controls', seconds: 0, cases: [] };
   const name = `${found} of ${planted} planted bugs were found`;
   const result: TestCase['result'] =

@@ -5,7 +5,7 @@ import { type IJob, Job } from 'kubernetes-models/batch/v1/Job';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
-import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
+import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
 import { runInContainer } from '../../clusters/docker/testing/run-in-container.ts';
 import { readSuite } from './suite.ts';
 
@@ -13,7 +13,7 @@ const ROOT = path.resolve(import.meta.dirname, '../../..');
 const MANIFEST = readFileSync(path.join(ROOT, 'docs/guides/kubernetes-job.yaml'), 'utf8');
 
 /** Returns the schema violations and unknown fields that Kubernetes would reject. */
-function problemsOf(manifest: string): readonly string[] {
+function validateJob(manifest: string): readonly string[] {
   const unread = new Set<string>();
   try {
     // A Job instance would copy the manifest, which would hide which fields are read.
@@ -28,10 +28,10 @@ function problemsOf(manifest: string): readonly string[] {
  * Tracks the fields that are never read. The validator ignores unknown fields but reads all known
  * ones.
  */
-function watch<T extends object>(value: T, place: string, unread: Set<string>): T {
+function watch<T extends object>(value: T, fieldPath: string, unread: Set<string>): T {
   const parts = new Map(
     Object.entries(value).map(([name, part]: [string, unknown]) => {
-      const field = `${place}.${name}`;
+      const field = `${fieldPath}.${name}`;
       if (!Array.isArray(value)) unread.add(field);
       const isObject = typeof part === 'object' && part !== null;
       return [name, isObject ? watch(part, field, unread) : part];
@@ -39,14 +39,14 @@ function watch<T extends object>(value: T, place: string, unread: Set<string>): 
   );
   return new Proxy(value, {
     get(target, name) {
-      unread.delete(`${place}.${String(name)}`);
+      unread.delete(`${fieldPath}.${String(name)}`);
       return parts.get(String(name)) ?? Reflect.get(target, name);
     },
   });
 }
 
 test('the Kubernetes Job in the manual matches the Job schema', () => {
-  expect(problemsOf(MANIFEST)).toEqual([]);
+  expect(validateJob(MANIFEST)).toEqual([]);
 });
 
 test.each([
@@ -57,9 +57,9 @@ test.each([
     'command: gong\n          resources:',
     'array',
   ],
-])('the Kubernetes schema check rejects %s', (_name, right, wrong, says) => {
-  const problems = problemsOf(MANIFEST.replace(right, wrong));
-  expect(problems).toEqual([expect.stringContaining(says)]);
+])('the Kubernetes schema check rejects %s', (_name, right, wrong, expected) => {
+  const problems = validateJob(MANIFEST.replace(right, wrong));
+  expect(problems).toEqual([expect.stringContaining(expected)]);
 });
 
 describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
@@ -70,10 +70,10 @@ describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
     onTestFinished(() => rmSync(app, { recursive: true }));
     const programs = path.join(app, 'node_modules/.bin');
     mkdirSync(programs, { recursive: true });
-    const door = '#!/bin/sh\nexec node /gong-sources/src/cli/gong.mjs "$@" --dry-run\n';
-    writeFileSync(path.join(programs, 'gong'), door);
+    const wrapper = '#!/bin/sh\nexec node /gong-sources/src/cli/gong.mjs "$@" --dry-run\n';
+    writeFileSync(path.join(programs, 'gong'), wrapper);
     chmodSync(path.join(programs, 'gong'), 0o755);
-    const engine = engineHere();
+    const engine = localEngine();
     const { tag } = await ensureImage(engine, 'raft');
     const ran: string[] = [];
     for (let index = 0; index < (spec?.completions ?? 0); index++) {
@@ -82,7 +82,7 @@ describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
       const printed = await runInContainer(engine, tag, command, { Binds: binds });
       ran.push(...printed.trimEnd().split('\n'));
     }
-    const { cells } = await readSuite(undefined, {});
-    expect(ran.toSorted()).toEqual(cells.map(({ id }) => id).toSorted());
+    const { combinations } = await readSuite(undefined, {});
+    expect(ran.toSorted()).toEqual(combinations.map(({ id }) => id).toSorted());
   });
 });

@@ -3,22 +3,22 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { runs } from '../../../checker/testing/runs.ts';
-import type { Cell } from './cells.ts';
-import { plain } from '../../report/markdown.ts';
+import { scaleRuns } from '../../../checker/testing/runs.ts';
+import type { Combination } from './combinations.ts';
+import { escapeMarkdown } from '../../report/markdown.ts';
 import { outcomeLines } from '../outcome/render.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { conductNight } from './conduct-night.ts';
-import { mergeShards } from './merge-nights.ts';
+import { startOrResumeNightly } from './run-nightly.ts';
+import { mergeShards } from './merge-shards.ts';
 import type { Shard } from './result.ts';
 import type { Job, RunJob } from './run-job.ts';
-import { type SavedNight, tellNight } from './save.ts';
+import { type SavedNightlyRun, printNightlyResult } from './save.ts';
 
 /** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
 const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];
 const UNTESTED = [null, 64, 70, 75];
 
-const CELLS: readonly Cell[] = ['a one', 'a two', 'b one', 'b two'].map((id) => ({
+const COMBINATIONS: readonly Combination[] = ['a one', 'a two', 'b one', 'b two'].map((id) => ({
   id,
   target: id.charAt(0),
   options: { duration: '1s' },
@@ -27,9 +27,9 @@ const CELLS: readonly Cell[] = ['a one', 'a two', 'b one', 'b two'].map((id) => 
 const RUN_SECONDS = 10;
 const RUNS_PER_NIGHT = 7;
 
-const exitOr = (usual: number) =>
+const exitOr = (typical: number) =>
   fc.oneof(
-    { weight: 8, arbitrary: fc.constant(usual) },
+    { weight: 8, arbitrary: fc.constant(typical) },
     { weight: 1, arbitrary: fc.constantFrom(null, 75) },
     { weight: 1, arbitrary: fc.constantFrom(0, 1, 2, 3, 5, 6, 64, 70, 75) },
   );
@@ -53,7 +53,7 @@ const machine = fc.record({
 type Machine = typeof machine extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** A run that returned a result to the scheduler. */
-interface Ran {
+interface FinishedRun {
   readonly job: Job;
   readonly exit: number | null;
   readonly isExcused: boolean;
@@ -70,7 +70,7 @@ class Killed extends Error {}
  * Returns the exit codes that the oracle requires for these runs, each with its combination if it
  * has one.
  */
-function demandedBy(ran: readonly Ran[]): readonly { exit: number; cell?: string }[] {
+function requiredExits(ran: readonly FinishedRun[]): readonly { exit: number; cell?: string }[] {
   const searches = ran.filter(({ job }) => job.purpose === 'search');
   const failures = searches.flatMap(({ job, exit }, i) => {
     const code = exit ?? 75;
@@ -103,7 +103,7 @@ async function runMachine(
   resultsDir: string,
   budgetRuns: number = RUNS_PER_NIGHT,
 ) {
-  const ran: Ran[] = [];
+  const ran: FinishedRun[] = [];
   const pending = [...steps];
   let exit = 0;
   /** The number of search runs in the last report; undefined without one. */
@@ -135,21 +135,21 @@ async function runMachine(
       return { facts, seconds: RUN_SECONDS };
     };
     const budgetNs = budgetRuns * RUN_SECONDS * 1e9;
-    const saved = await conductNight({
-      suite: { name: 's', file: undefined, budgetNs, cells: CELLS, leftOut: [] },
+    const saved = await startOrResumeNightly({
+      suite: { name: 's', file: undefined, budgetNs, combinations: COMBINATIONS, skipped: [] },
       shard,
       resultsDir,
       runJob,
       signals,
       seed: undefined,
-      keptMs: Infinity,
+      retentionMs: Infinity,
       versionOf: () => 'v',
-      say: () => {},
+      report: () => {},
     }).catch((error: unknown) => {
       if (error instanceof Killed) return undefined;
       throw error;
     });
-    const demanded = demandedBy(ran).map((each) => each.exit);
+    const demanded = requiredExits(ran).map((each) => each.exit);
     if (saved === undefined) {
       // The report of an interruption stands until a further search run makes it incomplete.
       if (reported !== countSearches()) exit = worstOf([...demanded, 75]);
@@ -163,10 +163,16 @@ async function runMachine(
   return { ran, exit };
 }
 
-function checkReports({ folder, result }: SavedNight, exit: number, ran: readonly Ran[]): void {
+function checkReports(
+  { folder, result }: SavedNightlyRun,
+  exit: number,
+  ran: readonly FinishedRun[],
+): void {
   const read = (name: string): string => readFileSync(path.join(folder, name), 'utf8');
   const [markdown, junit, page] = [read('summary.md'), read('junit.xml'), read('index.html')];
-  const terminal = captureTerminal(() => expect(tellNight(folder, result, false)).toBe(exit));
+  const terminal = captureTerminal(() =>
+    expect(printNightlyResult(folder, result, false)).toBe(exit),
+  );
   expect(JSON.parse(read('night.json'))).toEqual(result);
   expect(result.reasons[0]?.exit ?? 0).toBe(exit);
   const excused = result.excused.reduce((sum, each) => sum + each.runs.count, 0);
@@ -176,12 +182,12 @@ function checkReports({ folder, result }: SavedNight, exit: number, ran: readonl
   const find = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, x]) => x);
   const [outcomeSuite = ''] = junit.split('</testsuite>');
   expect(find(terminal, /^((?:exit \d+ \(|excused: ).*)$/gm)).toEqual(lines);
-  expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm)).toEqual(lines.map(plain));
+  expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm)).toEqual(lines.map(escapeMarkdown));
   expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g)).toEqual(lines);
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
   expect(exit !== 0 && (markdown + page).includes('Passed')).toBe(false);
-  for (const { cell } of demandedBy(ran)) {
+  for (const { cell } of requiredExits(ran)) {
     if (cell === undefined) continue;
     expect(junit).toMatch(new RegExp(`<testcase name="${cell}"[^>]*[^/]>\\s*<(failure|error) `));
   }
@@ -217,15 +223,15 @@ test('nightly and merge exit with the worst run, and all report formats list the
       rmSync(root, { recursive: true, force: true });
     }
   });
-  await fc.assert(property, { numRuns: runs(240), seed: 1 });
+  await fc.assert(property, { numRuns: scaleRuns(240), seed: 1 });
 }, 300_000);
 
 test.each([
   [[0, 0, 1], 0],
   [[0, 0, 0], 5],
 ])('self-test runs that exit with %j make the nightly run exit with %i', async (controls, exit) => {
-  const usual = { search: 0, control: 0, isExcused: false, event: 'none' } as const;
-  const steps = [usual, ...controls.map((control) => ({ ...usual, control }))];
+  const typical = { search: 0, control: 0, isExcused: false, event: 'none' } as const;
+  const steps = [typical, ...controls.map((control) => ({ ...typical, control }))];
   using project = new ScratchProject();
   const shard = { index: 1, count: 1 };
   const night = await runMachine({ steps, starts: 1, isUploaded: true }, shard, project.root, 1);

@@ -1,32 +1,32 @@
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
-import type { NightLog, PastRun } from './night-log.ts';
+import type { NightlyLog, LoggedRun } from './log.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { html, type Html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import { STYLE } from '../../report/html/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
-import { measurePower } from './night-power.ts';
-import type { NightFinding, NightResult } from './result.ts';
-import { describeCrashes, describePower, describePrograms } from './text.ts';
+import { evaluateSelfTests } from './self-test-results.ts';
+import type { NightlyFinding, NightlyResult } from './result.ts';
+import { describeCrashes, describeSelfTests, describePrograms } from './text.ts';
 
-const NIGHTS_SHOWN = 60;
+const TREND_ROWS_MAX = 60;
 const RUNS_SHOWN = 20;
 
 /** Renders the findings and the trend of a nightly run. Links are relative to `folder`. */
-export function nightPage(result: NightResult, log: NightLog, folder: string): string {
+export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: string): string {
   const { suite, startedAt, exit, findings, cells, problems } = result;
   const title = `${suite}, ${startedAt.slice(0, 10)}`;
   const body = html`
     <h1>
       ${title}: ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
     </h1>
-    <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
-    ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
-    ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
-    ${list('Systems tested', describePrograms(result))}
+    <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describeSelfTests(result)}</p>
+    ${outcomeHtml(result)} ${findings.map((finding) => renderFinding(finding, folder))}
+    ${renderList('Crashes in self-test runs', describeCrashes(result))}
+    ${renderList('Not run', problems)} ${renderList('Systems tested', describePrograms(result))}
     <h2>Earlier nightly runs</h2>
-    ${trend(log, result)}
+    ${renderTrend(log, result)}
     <h2>Combinations</h2>
     <table>
       <tr>
@@ -49,7 +49,7 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
   return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE, body });
 }
 
-function findingPart({ name, sentence, again, runs }: NightFinding, folder: string): Html {
+function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): Html {
   return html`<h2 class="invalid">${name}</h2>
     <p>${sentence}</p>
     ${
@@ -65,18 +65,18 @@ function findingPart({ name, sentence, again, runs }: NightFinding, folder: stri
     </ul>`;
 }
 
-function runLink({ cell, seed, seeds, directory }: PastRun, folder: string): Html {
-  const words = `${cell}, seed ${seed}`;
-  if (directory === undefined) return html`${words}`;
+function runLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): Html {
+  const label = `${cell}, seed ${seed}`;
+  if (directory === undefined) return html`${label}`;
   const address = path
     .relative(folder, path.join(directory, seeds === undefined ? 'report.html' : 'trace.txt'))
     .split(path.sep)
     .map(encodeURIComponent)
     .join('/');
-  return html`<a href="${address}">${words}</a>`;
+  return html`<a href="${address}">${label}</a>`;
 }
 
-function list(title: string, lines: readonly string[]): Html {
+function renderList(title: string, lines: readonly string[]): Html {
   if (lines.length === 0) return html``;
   return html`<h2>${title}</h2>
     <ul>
@@ -84,7 +84,7 @@ function list(title: string, lines: readonly string[]): Html {
     </ul>`;
 }
 
-function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult): Html {
+function renderTrend({ runs, marks }: NightlyLog, { suite, night: current }: NightlyResult): Html {
   const nights = [
     ...new Set(
       marks
@@ -94,12 +94,12 @@ function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult
   ];
   const byNight = Map.groupBy(runs, ({ night }) => night);
   const rows = nights
-    .slice(-NIGHTS_SHOWN)
+    .slice(-TREND_ROWS_MAX)
     .toReversed()
     .map((night) => {
       const own = byNight.get(night) ?? [];
       const searches = own.filter(({ purpose }) => purpose === 'search');
-      const { controls } = measurePower(own, []);
+      const { controls } = evaluateSelfTests(own, []);
       const found = new Set(searches.flatMap(({ finding }) => finding ?? []));
       return html`<tr>
         <td>${night}</td>

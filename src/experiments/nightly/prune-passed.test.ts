@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { readListed } from '../../report/index.ts';
+import { readListedRun } from '../../report/index.ts';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { shrinkPassed } from './prune-passed.ts';
+import { prunePassedRun } from './prune-passed.ts';
 
 test('pruning a passed run deletes its history but keeps its outcome for listings', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-shrink-'));
@@ -18,9 +18,9 @@ test('pruning a passed run deletes its history but keeps its outcome for listing
     path.join(directory, 'cluster.jsonl'),
     `{"type":"node"}\n${JSON.stringify(outcome)}\n`,
   );
-  await shrinkPassed(directory);
+  await prunePassedRun(directory);
   expect(readdirSync(directory)).toEqual(['cluster.jsonl']);
-  expect(await readListed(directory)).toMatchObject({ exit: 0, meaning: 'pass' });
+  expect(await readListedRun(directory)).toMatchObject({ exit: 0, meaning: 'pass' });
 });
 
 test('gong report notes that the history was removed and leaves the reports unchanged', async () => {
@@ -28,7 +28,7 @@ test('gong report notes that the history was removed and leaves the reports unch
   using project = new ScratchProject();
   const { root } = run.paths;
   expect(project.gong('report', root, '--no-html').status).toBe(0);
-  await shrinkPassed(root);
+  await prunePassedRun(root);
   const contents = () =>
     readdirSync(root).map((name) => [name, readFileSync(path.join(root, name), 'utf8')]);
   const before = contents();

@@ -3,17 +3,22 @@ import path from 'node:path';
 import { z } from 'zod';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { type NightMark, type PastRun, readLogLines } from './night-log.ts';
+import { type NightlyMark, type LoggedRun, readLogLines } from './log.ts';
 import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { Reason } from '../outcome/outcome.ts';
-import { LOG, type NightSource, RESULT } from './find-nights.ts';
+import type { FailureReason } from '../outcome/outcome.ts';
+import { LOG_FILE, type NightlySource, RESULT_FILE } from './find-nightly-runs.ts';
 import { hasTested } from './has-tested.ts';
-import { decideNight, infrastructureReason, listAbandoned, withReasons } from './night-outcome.ts';
-import { type ShardResult, summarizeNight, withWorstRun } from './result.ts';
+import {
+  decideNightlyOutcome,
+  infrastructureReason,
+  listAbandoned,
+  addReasons,
+} from './outcome.ts';
+import { type ShardResult, summarizeNightlyRun, applyWorstRun } from './result.ts';
 
 /** The nightly run of one machine, ready to be merged. */
-export interface ShardNight {
+export interface ShardRun {
   readonly folder: string;
   /** An incomplete shard does not know the combinations of the suite, and lists none. */
   readonly result: ShardResult;
@@ -53,22 +58,22 @@ const STORED_RESULT = z.object({
  *
  * @throws UserError (`usage`, GONG-E411) if neither is readable
  */
-export function readShard(source: NightSource & { readonly night: string }): ShardNight {
+export function readShard(source: NightlySource & { readonly night: string }): ShardRun {
   const folder = path.join(source.nights, source.night);
-  const stored = readStored(path.join(folder, RESULT));
+  const stored = readStored(path.join(folder, RESULT_FILE));
   const night = typeof stored === 'string' ? source.night : stored.night;
-  const lines = readLogLines(path.join(source.nights, LOG));
+  const lines = readLogLines(path.join(source.nights, LOG_FILE));
   const marks = lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
   const runs = lines.filter((line) => line.type === 'run').filter((run) => run.night === night);
   const own = marks.filter((mark) => mark.night === night);
   const begin = own.find(({ type }) => type === 'begin');
   let result: ShardResult;
   if (typeof stored !== 'string' && (begin === undefined || isCurrent(stored, runs, own))) {
-    result = withOutcome(stored, runs);
+    result = restoreOutcome(stored, runs);
   } else if (begin !== undefined && isNightName(night)) {
-    result = rebuild(begin, runs);
+    result = rebuildFromLog(begin, runs);
   } else {
-    throw noNight(
+    throw noNightlyRunError(
       folder,
       typeof stored === 'string' ? stored : 'its name is not that of a nightly run',
     );
@@ -95,7 +100,7 @@ export function readShard(source: NightSource & { readonly night: string }): Sha
   };
 }
 
-export function noNight(directory: string, why: string): UserError {
+export function noNightlyRunError(directory: string, why: string): UserError {
   return usageError({
     code: 'GONG-E411',
     what: `${directory} contains no nightly run that can be merged`,
@@ -122,18 +127,18 @@ function isNightName(night: string): boolean {
 /** A run that was interrupted, resumed and killed has a report without its later results. */
 function isCurrent(
   { cells, supersededRuns = 0 }: StoredResult,
-  runs: readonly PastRun[],
-  marks: readonly NightMark[],
+  runs: readonly LoggedRun[],
+  marks: readonly NightlyMark[],
 ): boolean {
   const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
   const logged = runs.filter(({ purpose }) => purpose === 'search').length;
   return reported >= logged || marks.some(({ type }) => type === 'end');
 }
 
-function rebuild(mark: NightMark, runs: readonly PastRun[]): ShardResult {
+function rebuildFromLog(mark: NightlyMark, runs: readonly LoggedRun[]): ShardResult {
   const [index = 1, count = 1] = mark.shard.split('/').map(Number);
   const text = `the shard is incomplete: ${mark.night} has no final report; it was killed, or is still running`;
-  const result = summarizeNight(
+  const result = summarizeNightlyRun(
     { runs, marks: [] },
     {
       mark,
@@ -151,14 +156,14 @@ function rebuild(mark: NightMark, runs: readonly PastRun[]): ShardResult {
 }
 
 /** Re-evaluates old results from the log. Old versions used only each combination's last run. */
-function withOutcome(stored: StoredResult, runs: readonly PastRun[]): ShardResult {
+function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): ShardResult {
   const { reasons, excused = [], blind, cells } = stored;
   const decided =
     reasons === undefined
-      ? decideNight(
+      ? decideNightlyOutcome(
           runs.length > 0 ? markAbandoned(runs) : stored.findings.flatMap((each) => each.runs),
           [
-            ...(runs.length > 0 ? [] : cells.flatMap(reasonOfCell)),
+            ...(runs.length > 0 ? [] : cells.flatMap(combinationReasons)),
             ...(blind === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: blind }]),
           ],
         )
@@ -166,18 +171,23 @@ function withOutcome(stored: StoredResult, runs: readonly PastRun[]): ShardResul
   const exit = exitOfProcess(stored.exit);
   const isExplained = decided.reasons.some((reason) => reason.exit === exit);
   const recorded = { exit, subject: null, text: 'the nightly run ended with this exit code' };
-  const outcome = withReasons(decided, isExplained ? [] : [recorded]);
-  return { ...stored, ...outcome, cells: cells.map((cell) => withWorstRun(cell, outcome)) };
+  const outcome = addReasons(decided, isExplained ? [] : [recorded]);
+  return { ...stored, ...outcome, cells: cells.map((cell) => applyWorstRun(cell, outcome)) };
 }
 
 /** Findings are skipped here, because their own runs provide the reasons. */
-function reasonOfCell({ cell, runs, exit, why }: ShardResult['cells'][number]): readonly Reason[] {
+function combinationReasons({
+  cell,
+  runs,
+  exit,
+  why,
+}: ShardResult['cells'][number]): readonly FailureReason[] {
   if (runs === 0 || exit === EXIT.violation || exit === EXIT.nodeCrashed) return [];
   return [{ exit: exitOfProcess(exit), subject: cell, text: why ?? '' }];
 }
 
 /** Earlier versions abandoned a target after two attempts at one job, and did not log that. */
-function markAbandoned(runs: readonly PastRun[]): readonly PastRun[] {
+function markAbandoned(runs: readonly LoggedRun[]): readonly LoggedRun[] {
   return runs.map((run, i) => {
     const before = runs[i - 1];
     const isRetry = before?.cell === run.cell && before.purpose === run.purpose;

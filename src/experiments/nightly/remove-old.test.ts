@@ -2,13 +2,13 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { NightLog } from './night-log.ts';
-import { keepFlag, removeOld } from './remove-old.ts';
+import { NightlyLog } from './log.ts';
+import { parseRetention, removeOldResults } from './remove-old.ts';
 
 test('--keep deletes only old results of the same suite', async () => {
   const resultsDir = mkdtempSync(path.join(tmpdir(), 'gong-keep-'));
   onTestFinished(() => rmSync(resultsDir, { recursive: true }));
-  const log = new NightLog(path.join(resultsDir, 'log.jsonl'));
+  const log = new NightlyLog(path.join(resultsDir, 'log.jsonl'));
   const made = (suite: string, day: string): string => {
     const [night, at] = [`202612${day}T000000Z-${suite}`, `2026-12-${day}T00:00:00Z`];
     const directory = path.join(resultsDir, suite, `202612${day}T000100Z-1`);
@@ -21,8 +21,8 @@ test('--keep deletes only old results of the same suite', async () => {
     return directory;
   };
   const [old, other, young] = [made('a', '01'), made('b', '01'), made('a', '20')];
-  const before = new Date(Date.parse('2026-12-21') - keepFlag('10d'));
-  await removeOld(log, { resultsDir, suite: 'a', before });
+  const before = new Date(Date.parse('2026-12-21') - parseRetention('10d'));
+  await removeOldResults(log, { resultsDir, suite: 'a', before });
   expect([old, other, young].map((directory) => existsSync(directory))).toEqual([
     false,
     true,
@@ -39,16 +39,16 @@ test.each(['', '.', '..', '../..', 'latest'])(
     const resultsDir = path.join(place, 'results');
     const kept = ['a/latest', 'nights/latest'].map((folder) => path.join(resultsDir, folder));
     for (const folder of kept) mkdirSync(folder, { recursive: true });
-    const log = new NightLog(path.join(place, 'log.jsonl'));
+    const log = new NightlyLog(path.join(place, 'log.jsonl'));
     const at = '2026-12-01T00:00:00Z';
     log.add({ type: 'begin', night: name, suite: 'a', shard: '1/1', at });
     const run = { type: 'run', cell: 'c', seed: '1', purpose: 'search', version: 'v' } as const;
     log.add({ ...run, night: name, at, seconds: 1, exit: 0, directory: name });
-    await removeOld(log, { resultsDir, suite: 'a', before: new Date('2026-12-21') });
+    await removeOldResults(log, { resultsDir, suite: 'a', before: new Date('2026-12-21') });
     expect(kept.every((folder) => existsSync(folder))).toBe(true);
   },
 );
 
 test.each(['30', '0d', 'soon', '30h'])('--keep %s is rejected', (text) => {
-  expect(() => keepFlag(text)).toThrow(expect.objectContaining({ code: 'GONG-E062' }));
+  expect(() => parseRetention(text)).toThrow(expect.objectContaining({ code: 'GONG-E062' }));
 });

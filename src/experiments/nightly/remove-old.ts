@@ -1,15 +1,15 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { NightLog } from './night-log.ts';
+import type { NightlyLog } from './log.ts';
 import { SIM_SUITE } from '../../results/run-dir.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 /** The name pattern of run directories. Nothing else is ever deleted. */
-const NAME = /^\d{8}T\d{6}Z-[\w.-]+$/;
+const RUN_DIRECTORY_NAME = /^\d{8}T\d{6}Z-[\w.-]+$/;
 
 /** Parses a retention time such as `30d` into milliseconds. @throws UserError GONG-E062 */
-export function keepFlag(text: string): number {
+export function parseRetention(text: string): number {
   const days = Number(/^(\d+)d$/.exec(text)?.[1]);
   if (days > 0) return days * DAY_MS;
   throw usageError({
@@ -24,8 +24,8 @@ export function keepFlag(text: string): number {
  * Deletes the old results of a suite. Only directories that are named in the log and lie in the
  * results directory are deleted. The log is kept, because later runs plan from it.
  */
-export async function removeOld(
-  { runs, marks }: NightLog,
+export async function removeOldResults(
+  { runs, marks }: NightlyLog,
   which: { readonly resultsDir: string; readonly suite: string; readonly before: Date },
 ): Promise<void> {
   const { resultsDir, suite, before } = which;
@@ -34,14 +34,14 @@ export async function removeOld(
   const names = new Set(nights.map(({ night }) => night));
   const old = runs.filter((run) => names.has(run.night) && isOld(run));
   const simulated = old.filter(({ seeds }) => seeds !== undefined);
-  const places = [
+  const locations = [
     { folder: suite, found: old.map(({ directory = '' }) => path.basename(directory)) },
     // The simulator stores its failures in a separate directory.
     { folder: SIM_SUITE, found: simulated.map(({ directory = '' }) => path.basename(directory)) },
     { folder: 'nights', found: [...names, ...nights.flatMap((mark) => mark.shardNight ?? [])] },
   ];
-  for (const { folder, found } of places) {
-    for (const name of found.filter((one) => NAME.test(one))) {
+  for (const { folder, found } of locations) {
+    for (const name of found.filter((one) => RUN_DIRECTORY_NAME.test(one))) {
       await rm(path.join(resultsDir, folder, name), { recursive: true, force: true });
     }
   }

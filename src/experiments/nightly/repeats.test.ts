@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { bestAttempt, nextAttempt, type Tried } from './repeats.ts';
+import { bestAttempt, nextAttempt, type AttemptCounts } from './repeats.ts';
 
 const WORKS = { runs: 3, failed: 3 };
 const USELESS = { runs: 8, failed: 0 };
 const NONE = 'without faults';
 const ALL = 'with all of its faults';
 
-function next(tried: Readonly<Record<string, Tried>>, count = 3, inForce = [2]) {
-  return nextAttempt({ count, inForce }, new Map(Object.entries(tried)));
+function next(tried: Readonly<Record<string, AttemptCounts>>, count = 3, active = [2]) {
+  return nextAttempt({ count, active }, new Map(Object.entries(tried)));
 }
 
 test('the attempt without faults is repeated until it has failed three times', () => {
@@ -28,7 +28,7 @@ test('an attempt that can no longer fail in three of ten runs is dropped for the
 
 test('minimization removes every fault that the violation does not need', () => {
   const needed = new Set([2, 5]);
-  const tried: Record<string, Tried> = {};
+  const tried: Record<string, AttemptCounts> = {};
   let step = next(tried, 6, [5]);
   for (let i = 0; i < 100 && step.type === 'try'; i++) {
     const { name, faults } = step.attempt;
@@ -43,8 +43,8 @@ test('a run without faults has only one reproduction attempt', () => {
 });
 
 test('the reported attempt is the smallest that works, or else the one that failed most often', () => {
-  const best = (tried: Readonly<Record<string, Tried>>) =>
-    bestAttempt({ count: 3, inForce: [2] }, new Map(Object.entries(tried))).attempt.name;
+  const best = (tried: Readonly<Record<string, AttemptCounts>>) =>
+    bestAttempt({ count: 3, active: [2] }, new Map(Object.entries(tried))).attempt.name;
   expect(best({ [NONE]: { runs: 4, failed: 1 }, [ALL]: { runs: 2, failed: 1 } })).toBe(ALL);
   expect(best({ [NONE]: { runs: 3, failed: 0 } })).toBe(ALL);
   const two = 'with faults 2, 3 of its 3';

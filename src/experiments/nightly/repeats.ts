@@ -5,14 +5,14 @@ export interface Attempt {
   readonly faults: readonly number[];
 }
 
-export interface FaultsKnown {
+export interface RunFaults {
   readonly count: number;
   /** The faults that were active at the time of the violation. */
-  readonly inForce: readonly number[];
+  readonly active: readonly number[];
 }
 
 /** How often an attempt ran, and how often it reproduced the failure. */
-export interface Tried {
+export interface AttemptCounts {
   readonly runs: number;
   readonly failed: number;
 }
@@ -34,10 +34,13 @@ export type NextAttempt =
  *
  * @param tried - the results so far, by attempt name
  */
-export function nextAttempt(faults: FaultsKnown, tried: ReadonlyMap<string, Tried>): NextAttempt {
+export function nextAttempt(
+  faults: RunFaults,
+  tried: ReadonlyMap<string, AttemptCounts>,
+): NextAttempt {
   let known: Attempt | undefined;
   for (const attempt of firstAttempts(faults)) {
-    const state = stateOf(attempt, tried);
+    const state = classifyAttempt(attempt, tried);
     if (state === 'open') return { type: 'try', attempt, known: undefined };
     if (state === 'works') {
       known = attempt;
@@ -46,11 +49,11 @@ export function nextAttempt(faults: FaultsKnown, tried: ReadonlyMap<string, Trie
   }
   if (known === undefined) return { type: 'unknown' };
   for (const fault of known.faults) {
-    const fewer = attemptWith(
+    const fewer = createAttempt(
       known.faults.filter((other) => other !== fault),
       faults,
     );
-    const state = stateOf(fewer, tried);
+    const state = classifyAttempt(fewer, tried);
     if (state === 'open') return { type: 'try', attempt: fewer, known };
     if (state === 'works') known = fewer;
   }
@@ -62,10 +65,10 @@ export function nextAttempt(faults: FaultsKnown, tried: ReadonlyMap<string, Trie
  * the highest failure rate, otherwise the one with all faults.
  */
 export function bestAttempt(
-  faults: FaultsKnown,
-  tried: ReadonlyMap<string, Tried>,
-): { readonly attempt: Attempt; readonly tried: Tried } {
-  const triedOf = ({ name }: Attempt): Tried => tried.get(name) ?? { runs: 0, failed: 0 };
+  faults: RunFaults,
+  tried: ReadonlyMap<string, AttemptCounts>,
+): { readonly attempt: Attempt; readonly tried: AttemptCounts } {
+  const triedOf = ({ name }: Attempt): AttemptCounts => tried.get(name) ?? { runs: 0, failed: 0 };
   const next = nextAttempt(faults, tried);
   const known =
     next.type === 'unknown' ? undefined : next.type === 'try' ? next.known : next.attempt;
@@ -74,7 +77,7 @@ export function bestAttempt(
     const { runs, failed } = triedOf(attempt);
     return failed / Math.max(1, runs);
   };
-  const whole = attemptWith(allOf(faults), faults);
+  const whole = createAttempt(allFaultNumbers(faults), faults);
   const best = firstAttempts(faults).reduce(
     (one, other) => (shareOf(other) > shareOf(one) ? other : one),
     whole,
@@ -82,16 +85,18 @@ export function bestAttempt(
   return { attempt: best, tried: triedOf(best) };
 }
 
-function firstAttempts(faults: FaultsKnown): readonly Attempt[] {
-  const all = [[], faults.inForce, allOf(faults)].map((some) => attemptWith(some, faults));
+function firstAttempts(faults: RunFaults): readonly Attempt[] {
+  const all = [[], faults.active, allFaultNumbers(faults)].map((some) =>
+    createAttempt(some, faults),
+  );
   return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];
 }
 
-function allOf({ count }: FaultsKnown): readonly number[] {
+function allFaultNumbers({ count }: RunFaults): readonly number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-function attemptWith(some: readonly number[], { count }: FaultsKnown): Attempt {
+function createAttempt(some: readonly number[], { count }: RunFaults): Attempt {
   const name =
     some.length === 0
       ? 'without faults'
@@ -102,9 +107,9 @@ function attemptWith(some: readonly number[], { count }: FaultsKnown): Attempt {
 }
 
 /** An attempt is useless as soon as it can no longer reach the required number of failures. */
-function stateOf(
+function classifyAttempt(
   { name }: Attempt,
-  tried: ReadonlyMap<string, Tried>,
+  tried: ReadonlyMap<string, AttemptCounts>,
 ): 'open' | 'works' | 'useless' {
   const { runs, failed } = tried.get(name) ?? { runs: 0, failed: 0 };
   if (failed >= FAILURES_WANTED) return 'works';

@@ -1,28 +1,28 @@
 import { expect, test } from 'vitest';
-import { NightLog, type PastRun } from './night-log.ts';
-import { objections } from '../../report/testing/junit-schemas.ts';
-import { NASTY } from '../../report/testing/sample-run.ts';
+import { NightlyLog, type LoggedRun } from './log.ts';
+import { validateJunit } from '../../report/testing/junit-schemas.ts';
+import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { nightJunit } from './junit.ts';
-import { nightPage } from './page.ts';
-import type { NightResult } from './result.ts';
-import { nightMarkdown } from './text.ts';
+import { nightlyJunit } from './junit.ts';
+import { nightlyPage } from './page.ts';
+import type { NightlyResult } from './result.ts';
+import { nightlyMarkdown } from './text.ts';
 
-const RUN: PastRun = {
+const RUN: LoggedRun = {
   type: 'run',
   night: 'n1',
-  cell: `store register ${NASTY}`,
+  cell: `store register ${HOSTILE_TEXT}`,
   seed: '7',
   purpose: 'search',
   at: '2026-12-21T03:00:00.000Z',
   seconds: 20,
   exit: 1,
-  finding: `store: ${NASTY}`,
+  finding: `store: ${HOSTILE_TEXT}`,
   directory: 'results/nightly/a b',
   version: 'v',
 };
 
-const GREEN: NightResult = {
+const PASSED: NightlyResult = {
   schema: 1,
   night: 'n1',
   suite: 'nightly',
@@ -39,47 +39,47 @@ const GREEN: NightResult = {
   excused: [],
 };
 
-const RED: NightResult = {
-  ...GREEN,
+const FAILED: NightlyResult = {
+  ...PASSED,
   exit: EXIT.violation,
   reasons: [
-    { exit: EXIT.violation, subject: RUN.cell, text: NASTY },
-    { exit: EXIT.infrastructure, subject: 'store kv', text: NASTY },
+    { exit: EXIT.violation, subject: RUN.cell, text: HOSTILE_TEXT },
+    { exit: EXIT.infrastructure, subject: 'store kv', text: HOSTILE_TEXT },
   ],
   findings: [
     {
-      name: `store: ${NASTY}`,
-      sentence: `read of ${NASTY}`,
+      name: `store: ${HOSTILE_TEXT}`,
+      sentence: `read of ${HOSTILE_TEXT}`,
       runs: [RUN],
       again: { command: 'npx gong run --seed 7', how: 'without faults', failed: 3, runs: 4 },
     },
   ],
   cells: [
     { cell: RUN.cell, runs: 1, exit: 1, why: null, lastAt: RUN.at },
-    { cell: 'store kv', runs: 1, exit: 75, why: NASTY, lastAt: RUN.at },
+    { cell: 'store kv', runs: 1, exit: 75, why: HOSTILE_TEXT, lastAt: RUN.at },
     { cell: 'store set', runs: 0, exit: null, why: null, lastAt: null },
   ],
-  problems: [NASTY],
+  problems: [HOSTILE_TEXT],
 };
 
 test('the summary of a passed nightly run states its detection rate of planted bugs', () => {
-  const text = nightMarkdown(GREEN);
+  const text = nightlyMarkdown(PASSED);
   expect(text).toContain('# nightly, 2026-12-21: nothing found');
   expect(text).toContain(
     'Passed. Self-tests detected 11 of 12 planted bugs; over all nightly runs 108 of 112 ' +
       '(detection rate 91 to 99 %, 95 % confidence interval).',
   );
-  expect(nightMarkdown({ ...GREEN, exit: 5, blind: 'none of 3 was found' })).toContain(
+  expect(nightlyMarkdown({ ...PASSED, exit: 5, blind: 'none of 3 was found' })).toContain(
     'This nightly run proved nothing: none of 3 was found.',
   );
 });
 
 test('the summary of a failed nightly run never says that it passed', () => {
-  expect(nightMarkdown({ ...GREEN, exit: EXIT.thresholdBroken })).not.toContain('Passed');
+  expect(nightlyMarkdown({ ...PASSED, exit: EXIT.thresholdBroken })).not.toContain('Passed');
 });
 
 test('the summary states the limits of bugs that were planted in the client', () => {
-  expect(nightMarkdown({ ...GREEN, clientControls: { planted: 4, found: 4 } })).toContain(
+  expect(nightlyMarkdown({ ...PASSED, clientControls: { planted: 4, found: 4 } })).toContain(
     '4 of the 12 were planted in the client',
   );
 });
@@ -92,8 +92,8 @@ test('node output in the summary cannot inject workflow commands or Markdown', (
     failed: 0,
     runs: 0,
   };
-  const text = nightMarkdown({
-    ...RED,
+  const text = nightlyMarkdown({
+    ...FAILED,
     findings: [{ name: line, sentence: line, runs: [{ ...RUN, cell: line }], again }],
     reasons: [{ exit: EXIT.nodeCrashed, subject: 'store', text: line }],
     problems: [line],
@@ -103,27 +103,27 @@ test('node output in the summary cannot inject workflow commands or Markdown', (
 });
 
 test('the summary lists each finding with the command that reproduces it', () => {
-  const text = nightMarkdown(RED);
+  const text = nightlyMarkdown(FAILED);
   expect(text).toContain('3 of 4 runs without faults:');
   expect(text).toContain('npx gong run --seed 7');
   expect(text).not.toMatch(/(?<!\\)<b>/);
 });
 
 test.each([
-  ['passed', GREEN],
-  ['failed', RED],
+  ['passed', PASSED],
+  ['failed', FAILED],
 ])(
   'the JUnit file of a %s nightly run is valid under the Ant and Jenkins schemas',
   async (_, night) => {
-    const xml = nightJunit(night);
-    expect(await objections(xml)).toEqual([]);
+    const xml = nightlyJunit(night);
+    expect(await validateJunit(xml)).toEqual([]);
     // A violation fails its reason, its finding and its combination.
     expect(xml.match(/<failure/g) ?? []).toHaveLength(3 * night.findings.length);
   },
 );
 
 test("the nightly page escapes text from runs and links to each run's report", () => {
-  const page = nightPage(RED, new NightLog('/nowhere'), 'results/nights/n1');
+  const page = nightlyPage(FAILED, new NightlyLog('/nowhere'), 'results/nights/n1');
   expect(page).toContain('href="../../nightly/a%20b/report.html"');
   expect(page).not.toContain('<b>');
   expect(page).not.toContain('<script');

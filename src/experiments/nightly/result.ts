@@ -1,19 +1,19 @@
-import { findingsOf } from './findings.ts';
-import type { NightLog, NightMark, PastRun, TargetProgram } from './night-log.ts';
+import { groupFindings } from './findings.ts';
+import type { NightlyLog, NightlyMark, LoggedRun, TargetProgram } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import type { Reason, SetOutcome } from '../outcome/outcome.ts';
-import { decideNight, listAbandoned } from './night-outcome.ts';
-import { measurePower, type NightPower } from './night-power.ts';
+import type { FailureReason, SetOutcome } from '../outcome/outcome.ts';
+import { decideNightlyOutcome, listAbandoned } from './outcome.ts';
+import { evaluateSelfTests, type SelfTestResults } from './self-test-results.ts';
 
 /** The output of `gong nightly --json` and the contents of `night.json`. */
-export interface NightResult extends SetOutcome, NightPower {
+export interface NightlyResult extends SetOutcome, SelfTestResults {
   readonly schema: 1;
   readonly night: string;
   readonly suite: string;
   readonly startedAt: string;
   readonly seconds: number;
-  readonly findings: readonly NightFinding[];
-  readonly cells: readonly NightCell[];
+  readonly findings: readonly NightlyFinding[];
+  readonly cells: readonly CombinationResult[];
   /** Descriptions of skipped combinations and abandoned targets. */
   readonly problems: readonly string[];
   /** Results of earlier versions lack this field and the following ones. */
@@ -44,11 +44,11 @@ export interface SimulatedRun {
   readonly again: string | null;
 }
 
-export interface NightFinding {
+export interface NightlyFinding {
   readonly name: string;
   /** The explanation of the finding, from the first run that had it. */
   readonly sentence: string | null;
-  readonly runs: readonly PastRun[];
+  readonly runs: readonly LoggedRun[];
   /** The most reliable reproduction command; null if the run directory was deleted. */
   readonly again: {
     readonly command: string;
@@ -59,7 +59,7 @@ export interface NightFinding {
   } | null;
 }
 
-export interface NightCell {
+export interface CombinationResult {
   readonly cell: string;
   /** The number of search runs in this nightly run. */
   readonly runs: number;
@@ -71,8 +71,8 @@ export interface NightCell {
 }
 
 /** The facts of a nightly run that its log does not record. */
-export interface NightContext {
-  readonly mark: Pick<NightMark, 'night' | 'suite' | 'at'>;
+export interface NightlyContext {
+  readonly mark: Pick<NightlyMark, 'night' | 'suite' | 'at'>;
   readonly shard: Shard;
   /** The names of the combinations of this shard, and of the whole suite. */
   readonly cells: readonly string[];
@@ -80,36 +80,36 @@ export interface NightContext {
   /** Combinations that cannot be run, each with the cause. */
   readonly leftOut: readonly string[];
   /** The reasons why the nightly run stopped before its budget was spent. */
-  readonly problems: readonly Reason[];
+  readonly problems: readonly FailureReason[];
   /** The reproduction command of each finding, by name. */
-  readonly repeats: ReadonlyMap<string, NightFinding['again']>;
+  readonly repeats: ReadonlyMap<string, NightlyFinding['again']>;
   /** Runs in the log that do not count, because their target or settings have changed since. */
-  readonly superseded?: ReadonlySet<PastRun>;
+  readonly superseded?: ReadonlySet<LoggedRun>;
 }
 
 /** A result with the fields that `gong merge` needs. */
-export type ShardResult = NightResult &
-  Required<Pick<NightResult, 'shard' | 'combinations' | 'simulated'>>;
+export type ShardResult = NightlyResult &
+  Required<Pick<NightlyResult, 'shard' | 'combinations' | 'simulated'>>;
 
-export function summarizeNight(
-  log: Pick<NightLog, 'runs' | 'marks'>,
-  context: NightContext,
+export function summarizeNightlyRun(
+  log: Pick<NightlyLog, 'runs' | 'marks'>,
+  context: NightlyContext,
 ): ShardResult {
   const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
-  const { superseded = new Set<PastRun>() } = context;
+  const { superseded = new Set<LoggedRun>() } = context;
   const { night, suite } = mark;
   const { runs: all, marks } = log;
   const runs = all.filter((run) => run.night === night && !superseded.has(run));
   const searches = runs.filter(({ purpose }) => purpose === 'search');
   const nights = new Set(marks.flatMap((each) => (each.suite === suite ? [each.night] : [])));
-  const power = measurePower(
+  const power = evaluateSelfTests(
     runs,
     all.filter((run) => run.night !== night && nights.has(run.night)),
   );
   // With more shards than combinations, some shards have nothing to run.
   const isIdle = cells.length > 0 && searches.length === 0;
   const unproved = isIdle ? 'no run was completed' : power.blind;
-  const outcome = decideNight(runs, [
+  const outcome = decideNightlyOutcome(runs, [
     ...problems,
     ...(unproved === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: unproved }]),
   ]);
@@ -127,7 +127,7 @@ export function summarizeNight(
     cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
       const own = searches.filter((run) => run.cell === cell);
       const lastAt = (own.at(-1) ?? lastRuns.get(cell))?.at ?? null;
-      return withWorstRun({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
+      return applyWorstRun({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
     }),
     problems: [
       ...[...problems, ...listAbandoned(runs)].flatMap(({ exit, text }) =>
@@ -153,7 +153,7 @@ export function distinctPrograms(all: readonly TargetProgram[]): readonly Target
 }
 
 /** Sets `exit` and `why` of a combination from the reasons of the nightly run. */
-export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCell {
+export function applyWorstRun(cell: CombinationResult, { reasons }: SetOutcome): CombinationResult {
   const worst = reasons.find(({ subject }) => subject === cell.cell);
   if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
   const { exit, text } = worst;
@@ -163,7 +163,7 @@ export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCel
 
 /** Lists the simulated runs in suite order, independent of the execution order. */
 function simulatedRuns(
-  searches: readonly PastRun[],
+  searches: readonly LoggedRun[],
   combinations: readonly string[],
 ): readonly SimulatedRun[] {
   return combinations.flatMap((id) =>
@@ -176,10 +176,10 @@ function simulatedRuns(
 }
 
 function listFindings(
-  all: readonly PastRun[],
-  repeats: NightContext['repeats'],
-): readonly NightFinding[] {
-  return findingsOf(all).map(({ name, runs }) => {
+  all: readonly LoggedRun[],
+  repeats: NightlyContext['repeats'],
+): readonly NightlyFinding[] {
+  return groupFindings(all).map(({ name, runs }) => {
     const command = runs.find(({ again }) => again !== undefined)?.again;
     const again =
       command === undefined

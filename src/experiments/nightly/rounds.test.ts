@@ -2,13 +2,13 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { conductNight } from './conduct-night.ts';
-import { mergeShards } from './merge-nights.ts';
+import { startOrResumeNightly } from './run-nightly.ts';
+import { mergeShards } from './merge-shards.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { Job } from './run-job.ts';
 import { readVersions } from './versions.ts';
 
-const CELLS = ['a', 'b'].map((id) => ({
+const COMBINATIONS = ['a', 'b'].map((id) => ({
   id,
   target: 'store',
   options: { duration: '1s' },
@@ -26,22 +26,22 @@ afterEach(() => {
 });
 
 /** Runs a suite with a budget of two runs, one minute after the previous call. */
-function runNight(
+function runSuite(
   resultsDir: string,
   { name = 's', index = 1, count = 2, version = 'v', isInterrupted = false, facts = pass },
 ) {
   vi.setSystemTime(Date.now() + 60_000);
-  return conductNight({
-    suite: { name, file: undefined, budgetNs: 20e9, cells: CELLS, leftOut: [] },
+  return startOrResumeNightly({
+    suite: { name, file: undefined, budgetNs: 20e9, combinations: COMBINATIONS, skipped: [] },
     shard: { index, count },
     resultsDir,
     seed: undefined,
-    keptMs: Infinity,
+    retentionMs: Infinity,
     versionOf: () => version,
     buildOf: () => version,
     runJob: async (job) => ({ facts: facts(job), seconds: 10 }),
     signals: { signal: new AbortController().signal, exit: isInterrupted ? 143 : undefined },
-    say: () => {},
+    report: () => {},
   });
 }
 
@@ -49,8 +49,8 @@ function machines({ root }: ScratchProject) {
   const at = (...names: readonly string[]) => path.join(root, ...names);
   return {
     at,
-    run: (index: number, options: Parameters<typeof runNight>[1] = {}) =>
-      runNight(at('parts', `m${index}`), { index, ...options }),
+    run: (index: number, options: Parameters<typeof runSuite>[1] = {}) =>
+      runSuite(at('parts', `m${index}`), { index, ...options }),
     merge: async (options: { force?: boolean; suite?: string; resultsDir?: string } = {}) =>
       (await mergeShards([at('parts')], { resultsDir: at('all'), ...options })).result,
   };
@@ -103,9 +103,9 @@ test.each([
   async (version, before, runs, exit) => {
     using project = new ScratchProject();
     const first = (job: Job) => (job.purpose === 'search' ? { exit: before } : pass(job));
-    await runNight(project.root, { isInterrupted: true, facts: first });
+    await runSuite(project.root, { isInterrupted: true, facts: first });
     const facts = vi.fn<typeof pass>(pass);
-    const { result } = await runNight(project.root, { version, facts });
+    const { result } = await runSuite(project.root, { version, facts });
     expect([facts.mock.calls.length, result.exit, result.controls.planted]).toEqual([
       runs,
       exit,
@@ -152,7 +152,7 @@ test.each([
       if (purpose === 'control') return { exit: controlExit, crash: 'corrupt page' };
       return { exit: seeds.length === 1 ? 0 : exit };
     };
-    const { folder, result } = await runNight(project.root, { facts });
+    const { folder, result } = await runSuite(project.root, { facts });
     expect(seeds).toEqual([seeds[0], seeds[1], seeds[1]]);
     expect(result).toMatchObject({ exit, controls: { planted: 0 } });
     for (const name of ['night.json', 'summary.md', 'junit.xml', 'index.html']) {

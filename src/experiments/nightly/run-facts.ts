@@ -1,22 +1,22 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { UserError } from '../../lib/user-error.ts';
-import type { Cell } from './cells.ts';
+import type { Combination } from './combinations.ts';
 import { findFatalLine, GO_FRAME, GO_PANIC } from './fatal-line.ts';
 import { nameCrash, nameViolation } from './findings.ts';
-import type { PastRun } from './night-log.ts';
+import type { LoggedRun } from './log.ts';
 import { hasCrashed, readRunRecord, type RunRecord } from '../../report/index.ts';
-import { readable } from '../../lib/log-tail.ts';
+import { sanitizeLine } from '../../lib/log-tail.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import { EXIT, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
-import { summarizeRun } from '../outcome/count-run.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRun, describeFirstError } from './child-run.ts';
 
 /** The part of a log line that comes from the run itself. */
-export type RunFacts = Partial<PastRun> & Pick<PastRun, 'exit'>;
+export type RunFacts = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
 
 /** Reads the result of a search run from its directory. Only `--expect` excuses a violation. */
-export async function readSearchFacts(cell: Cell, run: ChildRun): Promise<RunFacts> {
+export async function readSearchFacts(cell: Combination, run: ChildRun): Promise<RunFacts> {
   const record = await readRecord(run.result?.directory);
   const summary = record && (await summarizeRun(record, { honorsPromise: false }));
   const isWorse =
@@ -41,14 +41,14 @@ export async function readSearchFacts(cell: Cell, run: ChildRun): Promise<RunFac
       kind,
       isolation: transactions?.valid === false ? transactions.isolation : undefined,
     });
-    return { ...facts, finding, anomaly: kind, ...sentenceField(anomaly?.explanation) };
+    return { ...facts, finding, anomaly: kind, ...explanationField(anomaly?.explanation) };
   }
   if (exit === EXIT.nodeCrashed) {
     const line = record && (await readFatalLine(record));
-    return { ...facts, finding: nameCrash(cell.target, line), ...sentenceField(line) };
+    return { ...facts, finding: nameCrash(cell.target, line), ...explanationField(line) };
   }
   if (exit === EXIT.pass) return facts;
-  return { ...facts, ...sentenceField(describeFirstError(run) ?? why ?? undefined) };
+  return { ...facts, ...explanationField(describeFirstError(run) ?? why ?? undefined) };
 }
 
 /** @returns undefined if the run left no directory, or the directory was removed */
@@ -63,13 +63,13 @@ export async function readRecord(directory: string | undefined): Promise<RunReco
 }
 
 /** @returns the name of the crash; undefined if no node crashed */
-export async function readCrash(cell: Cell, directory: string): Promise<string | undefined> {
+export async function readCrash(cell: Combination, directory: string): Promise<string | undefined> {
   const record = await readRecord(directory);
   if (record?.exits.some(hasCrashed) !== true) return undefined;
   return nameCrash(cell.target, await readFatalLine(record));
 }
 
-export function sentenceField(text: string | undefined): Pick<PastRun, 'sentence'> {
+export function explanationField(text: string | undefined): Pick<LoggedRun, 'sentence'> {
   return text === undefined || text === '' ? {} : { sentence: text };
 }
 
@@ -88,7 +88,7 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
   const input = createReadStream(logFile);
   try {
     for await (const line of createInterface({ input })) {
-      if (GO_PANIC.test(line)) return readable(line);
+      if (GO_PANIC.test(line)) return sanitizeLine(line);
     }
     return undefined;
   } catch {

@@ -1,26 +1,26 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { Cell } from './cells.ts';
-import type { PastRun } from './night-log.ts';
-import { cannotWrite } from '../../results/write-error.ts';
-import type { HuntJson } from '../../sim/search/text.ts';
+import type { Combination } from './combinations.ts';
+import type { LoggedRun } from './log.ts';
+import { writeError } from '../../results/write-error.ts';
+import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
 import { hasTested } from './has-tested.ts';
-import { readCrash, readSearchFacts, type RunFacts, sentenceField } from './run-facts.ts';
-import { simulatedMarks } from './simulated-runs.ts';
+import { readCrash, readSearchFacts, type RunFacts, explanationField } from './run-facts.ts';
+import { simulationLogFields } from './simulated-runs.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const CANNOT_WRITE = 'GONG-E041';
 
 export interface Job {
-  readonly cell: Cell;
+  readonly cell: Combination;
   readonly seed: string;
-  readonly purpose: PastRun['purpose'];
+  readonly purpose: LoggedRun['purpose'];
   /** The arguments of `gong run` or `gong sim`, without the results directory. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly why: string;
-  readonly marks?: Pick<PastRun, 'finding' | 'attempt' | 'plantedBug' | 'plantedIn'>;
+  readonly marks?: Pick<LoggedRun, 'finding' | 'attempt' | 'plantedBug' | 'plantedIn'>;
 }
 
 export interface JobResult {
@@ -58,7 +58,7 @@ async function keepDirectory(result: JobResult, folder: string): Promise<JobResu
     await cp(from, directory, { recursive: true, verbatimSymlinks: true });
     return { ...result, facts: { ...facts, directory } };
   } catch (cause) {
-    return { ...result, facts, writeError: cannotWrite(directory, cause).message };
+    return { ...result, facts, writeError: writeError(directory, cause).message };
   }
 }
 
@@ -67,19 +67,19 @@ async function runIn(
   { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
   signal: AbortSignal,
 ): Promise<JobResult> {
-  const { cell, seed, purpose, words } = job;
-  const childArgs = [...words, '--results-dir', resultsDir];
+  const { cell, seed, purpose, args } = job;
+  const childArgs = [...args, '--results-dir', resultsDir];
   if (cell.simulated !== undefined) {
-    const run = await runChild<HuntJson>(['sim', ...childArgs], signal);
-    return toResult(run, { ...exitFacts(run), ...simulatedMarks(job, run) });
+    const run = await runChild<SearchJson>(['sim', ...childArgs], signal);
+    return toResult(run, { ...exitFacts(run), ...simulationLogFields(job, run) });
   }
-  if (!words.includes('--seed')) childArgs.push('--seed', seed);
+  if (!args.includes('--seed')) childArgs.push('--seed', seed);
   if (purpose === 'search') {
     const run = await runChild(['run', ...childArgs, '--suite', suite], signal);
     return toResult(run, await readSearchFacts(cell, run));
   }
   // With known failures, the first violation need not be the one that the run looks for.
-  if (!words.includes('--expect')) childArgs.push('--stop-on-violation');
+  if (!args.includes('--expect')) childArgs.push('--stop-on-violation');
   const run = await runChild(['run', ...childArgs, '--no-html'], signal);
   const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
   const facts = { ...exitFacts(run), ...(isMasked && { isMasked }) };
@@ -92,7 +92,7 @@ async function runIn(
 
 function exitFacts(run: ChildRun<unknown>): RunFacts {
   const { exit } = run;
-  return { exit, ...(!hasTested(exit) && sentenceField(describeFirstError(run))) };
+  return { exit, ...(!hasTested(exit) && explanationField(describeFirstError(run))) };
 }
 
 function toResult({ seconds, errors }: ChildRun<unknown>, facts: RunFacts): JobResult {

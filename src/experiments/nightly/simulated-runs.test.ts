@@ -1,34 +1,34 @@
 import { expect, test } from 'vitest';
-import type { Cell } from './cells.ts';
-import type { PastRun } from './night-log.ts';
+import type { Combination } from './combinations.ts';
+import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import { nodeId } from '../../raft/core/types.ts';
-import type { HuntJson } from '../../sim/search/text.ts';
-import { nextSeeds, simulatedMarks, simulatedWords } from './simulated-runs.ts';
+import type { SearchJson } from '../../sim/search/text.ts';
+import { nextSeeds, simulationLogFields, simulationArgs } from './simulated-runs.ts';
 
-const CELL: Cell = {
+const COMBINATION: Combination = {
   id: 'raft kv simulated',
   target: 'raft simulated',
   options: { simTime: '60s', workload: 'kv' },
   simulated: { runs: 2, seedsPerRun: 3 },
 };
 
-function ran(seeds: string): PastRun {
+function ran(seeds: string): LoggedRun {
   const common = { type: 'run', night: 'n', seed: seeds, at: '', seconds: 1, exit: 0 } as const;
-  return { ...common, cell: CELL.id, purpose: 'search', version: 'v', seeds };
+  return { ...common, cell: COMBINATION.id, purpose: 'search', version: 'v', seeds };
 }
 
 test('a nightly run searches each simulated seed range once', () => {
-  const [first = '', second = ''] = seedRanges(CELL, 'n');
-  expect(nextSeeds(CELL, 'n', [])).toBe(first);
+  const [first = '', second = ''] = seedRanges(COMBINATION, 'n');
+  expect(nextSeeds(COMBINATION, 'n', [])).toBe(first);
   // A retried seed from an earlier nightly run does not count as one of the ranges.
-  expect(nextSeeds(CELL, 'n', [ran(first), ran('7..7')])).toBe(second);
-  expect(nextSeeds(CELL, 'n', [ran(second), ran(first)])).toBeUndefined();
+  expect(nextSeeds(COMBINATION, 'n', [ran(first), ran('7..7')])).toBe(second);
+  expect(nextSeeds(COMBINATION, 'n', [ran(second), ran(first)])).toBeUndefined();
 });
 
 test('a simulated violation becomes a finding with its seed and reproduction command', () => {
-  const words = simulatedWords(CELL, '5..7');
-  expect(words.join(' ')).toBe('--sim-time 60s --workload kv --seeds 5..7 --no-corpus');
+  const args = simulationArgs(COMBINATION, '5..7');
+  expect(args.join(' ')).toBe('--sim-time 60s --workload kv --seeds 5..7 --no-corpus');
   const text = 'n1 and n2 lead in term 3.';
   const violation = {
     invariant: 'election-safety',
@@ -43,9 +43,9 @@ test('a simulated violation becomes a finding with its seed and reproduction com
     again: 'npx gong sim --seed 6 --sim-time 60s --workload kv',
     directory: 'results/sim/a',
   };
-  const result = { digest: 'abc', failure } as unknown as HuntJson;
+  const result = { digest: 'abc', failure } as unknown as SearchJson;
   const run = { exit: 1, result, errors: [], seconds: 1 };
-  const marks = simulatedMarks({ cell: CELL, purpose: 'search', words }, run);
+  const marks = simulationLogFields({ cell: COMBINATION, purpose: 'search', args }, run);
   expect(marks).toEqual({
     seeds: '5..7',
     digest: 'abc',
@@ -55,8 +55,8 @@ test('a simulated violation becomes a finding with its seed and reproduction com
     seed: '6',
     directory: 'results/sim/a',
   });
-  expect(simulatedWords(CELL, '6')).toContain('6..6');
+  expect(simulationArgs(COMBINATION, '6')).toContain('6..6');
   // A detected planted bug is not a finding.
-  const control = simulatedMarks({ cell: CELL, purpose: 'control', words }, run);
+  const control = simulationLogFields({ cell: COMBINATION, purpose: 'control', args }, run);
   expect(control).toEqual({ seeds: '5..7' });
 });

@@ -1,45 +1,48 @@
-import { type Cell, wordsOf } from './cells.ts';
-import type { PastRun } from './night-log.ts';
+import { type Combination, optionsToArgs } from './combinations.ts';
+import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
-import type { HuntJson } from '../../sim/search/text.ts';
+import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRun, describeFirstError } from './child-run.ts';
 
 /** Returns the next seed range that a combination has not searched yet, if any. */
 export function nextSeeds(
-  cell: Cell,
+  cell: Combination,
   night: string,
-  tonight: readonly PastRun[],
+  runs: readonly LoggedRun[],
 ): string | undefined {
   const done = new Set(
-    tonight.flatMap((run) => (run.purpose === 'search' && run.cell === cell.id ? run.seeds : [])),
+    runs.flatMap((run) => (run.purpose === 'search' && run.cell === cell.id ? run.seeds : [])),
   );
   return seedRanges(cell, night).find((range) => !done.has(range));
 }
 
 /** Builds the arguments of `gong sim`. `seeds` is a range, or a single seed that failed before. */
-export function simulatedWords({ options }: Cell, seeds: string): readonly string[] {
+export function simulationArgs({ options }: Combination, seeds: string): readonly string[] {
   const range = seeds.includes('..') ? seeds : `${seeds}..${seeds}`;
   // The corpus gives the same results in every run, so it is skipped.
-  return [...wordsOf(options), '--seeds', range, '--no-corpus'];
+  return [...optionsToArgs(options), '--seeds', range, '--no-corpus'];
 }
 
 /** Returns the log fields that are specific to simulated runs. */
-export function simulatedMarks(
+export function simulationLogFields(
   {
     cell,
     purpose,
-    words,
-  }: Pick<PastRun, 'purpose'> & { readonly cell: Cell; readonly words: readonly string[] },
-  run: ChildRun<HuntJson>,
-): Partial<PastRun> {
-  const seeds = words[words.indexOf('--seeds') + 1] ?? '';
-  return { seeds, ...(purpose === 'search' ? toldBySimulator(cell, run) : {}) };
+    args,
+  }: Pick<LoggedRun, 'purpose'> & { readonly cell: Combination; readonly args: readonly string[] },
+  run: ChildRun<SearchJson>,
+): Partial<LoggedRun> {
+  const seeds = args[args.indexOf('--seeds') + 1] ?? '';
+  return { seeds, ...(purpose === 'search' ? readSimulationResult(cell, run) : {}) };
 }
 
-function toldBySimulator({ target }: Cell, run: ChildRun<HuntJson>): Partial<PastRun> {
+function readSimulationResult(
+  { target }: Combination,
+  run: ChildRun<SearchJson>,
+): Partial<LoggedRun> {
   const { result } = run;
-  const said = describeFirstError(run);
-  if (result === undefined) return said === undefined ? {} : { sentence: said };
+  const firstError = describeFirstError(run);
+  if (result === undefined) return firstError === undefined ? {} : { sentence: firstError };
   const { digest, failure } = result;
   if (failure === null) return { digest };
   const { violation, seed, again, directory } = failure;

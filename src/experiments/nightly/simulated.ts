@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { SuiteConfig } from './config/config.ts';
-import type { Cell } from './cells.ts';
+import type { Combination } from './combinations.ts';
 
 /** The simulated seconds per seed. A small budget lowers them, down to the minimum. */
 const SEED_S = 60;
@@ -8,11 +8,11 @@ const SEED_S_MIN = 10;
 /** The limit keeps a simulated run about as short as a real run. */
 const SEEDS_PER_RUN_MAX = 10;
 /** The default simulated time per budget. Simulating it takes at most a tenth of the budget. */
-const TIMES_BUDGET = 5;
+const SIMULATED_PER_BUDGET = 5;
 /** Simulated seconds per real second on a slow machine. */
-const SPEED = 40;
+const SIMULATION_SPEEDUP = 40;
 /** The number of seeds for a self-test. The first few usually detect the planted bug. */
-export const CONTROL_SEEDS = 100;
+export const SELF_TEST_SEEDS = 100;
 
 /** The amount of simulation for one combination in one nightly run. */
 export interface SimulatedAmount {
@@ -26,11 +26,11 @@ export interface SimulatedAmount {
  * @param amountS - the total simulated time of all combinations
  * @param known - the workloads that can be simulated
  */
-export function simulatedCells(
+export function simulatedCombinations(
   suite: SuiteConfig,
   amountS: number,
   known: readonly string[],
-): readonly Cell[] {
+): readonly Combination[] {
   const raft = targetsOf(suite).find(({ target }) => target === 'raft');
   if (raft === undefined || amountS === 0) return [];
   const workloads = known.filter((name) => suite.workloads?.includes(name) ?? true);
@@ -48,9 +48,9 @@ export function simulatedCells(
 }
 
 /** Returns true if the suite requests simulated time but has no target that can be simulated. */
-export function isSimulatedInVain(suite: SuiteConfig): boolean {
-  const isAsked = typeof suite.simulated === 'string';
-  return isAsked && !targetsOf(suite).some(({ target }) => target === 'raft');
+export function lacksSimulatedTarget(suite: SuiteConfig): boolean {
+  const isRequested = typeof suite.simulated === 'string';
+  return isRequested && !targetsOf(suite).some(({ target }) => target === 'raft');
 }
 
 function targetsOf({ targets = ['raft'] }: SuiteConfig): readonly {
@@ -60,8 +60,8 @@ function targetsOf({ targets = ['raft'] }: SuiteConfig): readonly {
   return targets.map((entry) => (typeof entry === 'string' ? { target: entry } : entry));
 }
 
-export function usualAmountS(budgetS: number): number {
-  return TIMES_BUDGET * budgetS;
+export function defaultSimulatedS(budgetS: number): number {
+  return SIMULATED_PER_BUDGET * budgetS;
 }
 
 /**
@@ -70,27 +70,29 @@ export function usualAmountS(budgetS: number): number {
  *
  * @param night - the base seed, which is the same on all machines
  */
-export function seedRanges({ id, simulated }: Cell, night: string): readonly string[] {
+export function seedRanges({ id, simulated }: Combination, night: string): readonly string[] {
   if (simulated === undefined) return [];
   const { runs, seedsPerRun } = simulated;
-  const first = numberFrom(`${night} ${id}`);
-  return Array.from({ length: runs }, (_, run) => rangeOf(first + run * seedsPerRun, seedsPerRun));
+  const first = hashToNumber(`${night} ${id}`);
+  return Array.from({ length: runs }, (_, run) =>
+    formatRange(first + run * seedsPerRun, seedsPerRun),
+  );
 }
 
-export function controlRange(seed: string): string {
-  return rangeOf(numberFrom(seed), CONTROL_SEEDS);
+export function selfTestSeedRange(seed: string): string {
+  return formatRange(hashToNumber(seed), SELF_TEST_SEEDS);
 }
 
-function rangeOf(first: number, count: number): string {
+function formatRange(first: number, count: number): string {
   return `${first}..${first + count - 1}`;
 }
 
 /** Hashes text to a number of at most 12 digits; `--seeds` accepts 15. */
-function numberFrom(text: string): number {
+function hashToNumber(text: string): number {
   return Number.parseInt(createHash('sha256').update(text).digest('hex').slice(0, 9), 16) + 1;
 }
 
 /** Estimates the wall-clock duration of one simulated run, in seconds. */
-export function secondsSimulated({ seedsPerRun }: SimulatedAmount): number {
-  return Math.ceil((seedsPerRun * SEED_S) / SPEED) + 2;
+export function estimateSimulationS({ seedsPerRun }: SimulatedAmount): number {
+  return Math.ceil((seedsPerRun * SEED_S) / SIMULATION_SPEEDUP) + 2;
 }

@@ -3,40 +3,50 @@ import type { GongConfig, SuiteConfig } from './config/config.ts';
 import { readConfig } from './config/read.ts';
 import { formatDuration, parseDuration, SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type Cell, type CellOptions, cellsOf, type TargetDefaults } from './cells.ts';
-import { isSimulatedInVain, secondsSimulated, simulatedCells, usualAmountS } from './simulated.ts';
-import { simulated } from '../../sim/search/workloads.ts';
+import {
+  type Combination,
+  type CombinationOptions,
+  expandSuite,
+  type TargetDefaults,
+} from './combinations.ts';
+import {
+  lacksSimulatedTarget,
+  estimateSimulationS,
+  simulatedCombinations,
+  defaultSimulatedS,
+} from './simulated.ts';
+import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { expectationsOf } from '../run/expectations.ts';
+import { loadExpectations } from '../run/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, oneOf } from '../run/flag-values.ts';
+import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
-import { USUAL_FLAGS } from '../run/defaults.ts';
-import { listPlantedBugs, listSimulatedBugs } from './control-runs.ts';
+import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
+import { listPlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
 
 /** The configuration that applies if there is no configuration file. */
-const USUAL: GongConfig = { suites: { nightly: {} } };
+const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
 /** The faults to try if the suite lists none. */
-const NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
+const DEFAULT_NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
 
 /** The error codes for an unsupported workload (GONG-E147) or fault (GONG-E024, GONG-E154). */
-const CANNOT: ReadonlySet<string> = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
+const UNSUPPORTED_CODES: ReadonlySet<string> = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
 
 /** The bounds of the default run duration, which is chosen so that several runs fit the budget. */
 const DURATION_NS = { least: 10 * SECOND, most: 30 * SECOND };
 const RUNS_AT_LEAST = 12;
 /** The time that a run needs for startup and checking. */
 const OVERHEAD_S = 8;
-const BUDGET = '1h';
+const DEFAULT_BUDGET = '1h';
 
-export interface ReadSuite {
+export interface ResolvedSuite {
   readonly name: string;
   /** The configuration file; undefined for the default suite. */
   readonly file: string | undefined;
   readonly budgetNs: number;
-  readonly cells: readonly Cell[];
+  readonly combinations: readonly Combination[];
   /** Combinations that cannot be run, with the reason. */
-  readonly leftOut: readonly string[];
+  readonly skipped: readonly string[];
 }
 
 /**
@@ -51,9 +61,9 @@ export interface ReadSuite {
 export async function readSuite(
   named: string | undefined,
   flags: { readonly config?: string; readonly budget?: string; readonly only?: string },
-): Promise<ReadSuite> {
+): Promise<ResolvedSuite> {
   const { config: given, budget, only = '' } = flags;
-  const { config, file } = (await readConfig(given)) ?? { config: USUAL, file: undefined };
+  const { config, file } = (await readConfig(given)) ?? { config: DEFAULT_CONFIG, file: undefined };
   const names = Object.keys(config.suites);
   const name = named ?? (names.length === 1 ? (names[0] ?? 'nightly') : 'nightly');
   const suite = config.suites[name];
@@ -68,18 +78,22 @@ export async function readSuite(
       fix: `pass one of them, for example gong nightly ${names[0] ?? 'NAME'}`,
     });
   }
-  for (const workload of suite.workloads ?? []) oneOf('workload', workload, workloads.keys());
-  const budgetNs = durationFlag('--budget', budget ?? suite.budget ?? BUDGET);
-  const all = distinctCells(await cellsOf(withDuration(suite, budgetNs), defaultsOf));
-  const cells: Cell[] = [];
-  const leftOut: string[] = [];
-  for (const cell of all) {
-    const run = await checkOptions(cell.options);
-    if (run instanceof UserError) leftOut.push(`${cell.id}: ${run.message}`);
-    else cells.push({ ...cell, plantedBugs: listPlantedBugs(cell.options, run) });
+  for (const workload of suite.workloads ?? [])
+    requireOneOf('workload', workload, workloads.keys());
+  const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_BUDGET);
+  const all = deduplicateCombinations(
+    await expandSuite(applyDefaultDuration(suite, budgetNs), findTargetDefaults),
+  );
+  const combinations: Combination[] = [];
+  const skipped: string[] = [];
+  for (const combination of all) {
+    const run = await checkOptions(combination.options);
+    if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
+    else
+      combinations.push({ ...combination, plantedBugs: listPlantedBugs(combination.options, run) });
   }
-  const least = Math.min(...cells.map(secondsOf));
-  if (cells.length > 0 && least * SECOND > budgetNs) {
+  const least = Math.min(...combinations.map(estimateRunS));
+  if (combinations.length > 0 && least * SECOND > budgetNs) {
     throw usageError({
       code: 'GONG-E385',
       what: `a budget of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
@@ -89,21 +103,25 @@ export async function readSuite(
         'a shorter duration',
     });
   }
-  if (cells.length > 0) {
-    if (isSimulatedInVain(suite))
-      leftOut.push('simulated runs: only the target raft can be simulated');
+  if (combinations.length > 0) {
+    if (lacksSimulatedTarget(suite))
+      skipped.push('simulated runs: only the target raft can be simulated');
     const amountS = simulatedS(suite, budgetNs);
-    const simulations = simulatedCells(suite, amountS, [...simulated.keys()]).map((cell) => ({
-      ...cell,
-      plantedBugs: listSimulatedBugs(simulated.get(String(cell.options['workload']))),
-    }));
-    const whole = [...cells, ...simulations];
-    return { name, file, budgetNs, cells: chosenOf(whole, only), leftOut };
+    const simulations = simulatedCombinations(suite, amountS, [...SIMULATED_WORKLOADS.keys()]).map(
+      (combination) => ({
+        ...combination,
+        plantedBugs: listSimulatedBugs(
+          SIMULATED_WORKLOADS.get(String(combination.options['workload'])),
+        ),
+      }),
+    );
+    const whole = [...combinations, ...simulations];
+    return { name, file, budgetNs, combinations: filterByName(whole, only), skipped };
   }
   throw usageError({
     code: 'GONG-E383',
     what: `no combination of the suite ${name} can run`,
-    why: leftOut[0] ?? 'the suite has no combinations',
+    why: skipped[0] ?? 'the suite has no combinations',
     fix: 'choose workloads and faults that its targets support; see gong workloads and gong nemeses',
   });
 }
@@ -113,17 +131,17 @@ export async function readSuite(
  *
  * @throws UserError (`usage`, GONG-E560) if two different combinations have the same name
  */
-function distinctCells(cells: readonly Cell[]): readonly Cell[] {
-  const byName = new Map<string, Cell>();
-  for (const cell of cells) {
-    const { options } = byName.get(cell.id) ?? cell;
-    byName.set(cell.id, cell);
-    if (isDeepStrictEqual(options, cell.options)) continue;
+function deduplicateCombinations(combinations: readonly Combination[]): readonly Combination[] {
+  const byName = new Map<string, Combination>();
+  for (const combination of combinations) {
+    const { options } = byName.get(combination.id) ?? combination;
+    byName.set(combination.id, combination);
+    if (isDeepStrictEqual(options, combination.options)) continue;
     throw usageError({
       code: 'GONG-E560',
-      what: `two combinations of the suite are named "${cell.id}"`,
-      why: `${cell.target} appears twice in targets, and the log and the reports could not distinguish its runs`,
-      fix: `give each entry its own name, such as { "target": ${JSON.stringify(cell.options['target'])}, "name": "second" }`,
+      what: `two combinations of the suite are named "${combination.id}"`,
+      why: `${combination.target} appears twice in targets, and the log and the reports could not distinguish its runs`,
+      fix: `give each entry its own name, such as { "target": ${JSON.stringify(combination.options['target'])}, "name": "second" }`,
     });
   }
   return [...byName.values()];
@@ -132,63 +150,63 @@ function distinctCells(cells: readonly Cell[]): readonly Cell[] {
 function simulatedS({ simulated: amount }: SuiteConfig, budgetNs: number): number {
   if (amount === false) return 0;
   return amount === undefined
-    ? usualAmountS(budgetNs / SECOND)
-    : durationFlag('simulated', amount) / SECOND;
+    ? defaultSimulatedS(budgetNs / SECOND)
+    : parseDurationFlag('simulated', amount) / SECOND;
 }
 
 /** @throws UserError (`usage`, GONG-E410) if no name contains the text */
-function chosenOf(cells: readonly Cell[], only: string): readonly Cell[] {
-  const chosen = cells.filter(({ id }) => id.includes(only));
+function filterByName(combinations: readonly Combination[], only: string): readonly Combination[] {
+  const chosen = combinations.filter(({ id }) => id.includes(only));
   if (chosen.length > 0) return chosen;
   throw usageError({
     code: 'GONG-E410',
     what: `no combination has "${only}" in its name`,
-    why: `--only expects part of a combination name, such as ${cells[0]?.id ?? ''}`,
+    why: `--only expects part of a combination name, such as ${combinations[0]?.id ?? ''}`,
     fix: 'run gong nightly --dry-run to list all names',
   });
 }
 
-function withDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig {
+function applyDefaultDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig {
   const { least, most } = DURATION_NS;
-  const fitting = Math.min(most, Math.max(least, budgetNs / RUNS_AT_LEAST));
-  const duration = `${Math.round(fitting / SECOND)}s`;
+  const durationNs = Math.min(most, Math.max(least, budgetNs / RUNS_AT_LEAST));
+  const duration = `${Math.round(durationNs / SECOND)}s`;
   return { ...suite, options: { duration, ...suite.options } };
 }
 
 /** Estimates the duration of one run in seconds, including overhead. */
-export function secondsOf({
+export function estimateRunS({
   options: { duration },
   simulated: amount,
-}: Pick<Cell, 'options' | 'simulated'>): number {
-  if (amount !== undefined) return secondsSimulated(amount);
+}: Pick<Combination, 'options' | 'simulated'>): number {
+  if (amount !== undefined) return estimateSimulationS(amount);
   return (parseDuration(String(duration)) ?? 0) / SECOND + OVERHEAD_S;
 }
 
 /** Returns the error for an unsupported workload or fault, and throws any other error. */
-async function checkOptions(options: CellOptions): Promise<RunConfig | UserError> {
+async function checkOptions(options: CombinationOptions): Promise<RunConfig | UserError> {
   try {
-    const flags = flagsOf(options);
+    const flags = toRunFlags(options);
     const config = await readRunConfig(flags);
-    await expectationsOf(flags);
+    await loadExpectations(flags);
     return config;
   } catch (error) {
-    if (error instanceof UserError && CANNOT.has(error.code)) return error;
+    if (error instanceof UserError && UNSUPPORTED_CODES.has(error.code)) return error;
     throw error;
   }
 }
 
 /** Returns the flags that `gong run` would parse from these options. */
-export function flagsOf(options: CellOptions): RunFlags {
-  return { ...USUAL_FLAGS, ...options, seed: '0' };
+export function toRunFlags(options: CombinationOptions): RunFlags {
+  return { ...DEFAULT_RUN_FLAGS, ...options, seed: '0' };
 }
 
 /** Returns the target's default workload and the default faults that it supports. */
-async function defaultsOf(options: CellOptions): Promise<TargetDefaults> {
-  const { workload } = await readRunConfig(flagsOf(options));
+async function findTargetDefaults(options: CombinationOptions): Promise<TargetDefaults> {
+  const { workload } = await readRunConfig(toRunFlags(options));
   const nemeses: string[] = [];
-  for (const nemesis of NEMESES) {
+  for (const nemesis of DEFAULT_NEMESES) {
     const isPossible = await readRunConfig(
-      flagsOf({ ...options, workload: workload.name, nemesis }),
+      toRunFlags({ ...options, workload: workload.name, nemesis }),
     ).then(
       () => true,
       () => false,

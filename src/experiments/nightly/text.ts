@@ -1,19 +1,19 @@
 import { plural } from '../../lib/text.ts';
-import { CONTROL_SEEDS } from './simulated.ts';
+import { SELF_TEST_SEEDS } from './simulated.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { fenced, plain } from '../../report/markdown.ts';
+import { codeBlock, escapeMarkdown } from '../../report/markdown.ts';
 import { formatProgram } from '../../results/program.ts';
 import { shareInterval } from '../../analysis/statistics/proportion.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { outcomeMarkdown } from '../outcome/render.ts';
-import type { NightFinding, NightResult } from './result.ts';
+import type { NightlyFinding, NightlyResult } from './result.ts';
 
-const RUNS_TOLD = 5;
-const CELLS_TOLD = 200;
-const PROBLEMS_TOLD = 50;
+const RUNS_LISTED = 5;
+const COMBINATIONS_LISTED = 200;
+const PROBLEMS_LISTED = 50;
 
 /** Formats a nightly run as Markdown for GitHub's job summary and the terminal. */
-export function nightMarkdown(result: NightResult): string {
+export function nightlyMarkdown(result: NightlyResult): string {
   const sections = [
     headline(result),
     ...result.findings.map(finding),
@@ -23,42 +23,42 @@ export function nightMarkdown(result: NightResult): string {
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function headline(result: NightResult): readonly string[] {
+function headline(result: NightlyResult): readonly string[] {
   const { findings, suite, startedAt, exit, seconds, cells: all } = result;
   const runs = all.reduce((sum, cell) => sum + cell.runs, 0);
   const ran = all.filter((cell) => cell.runs > 0).length;
   const found = findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding');
   return [
-    `# ${plain(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
+    `# ${escapeMarkdown(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
     '',
     `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` +
-      `${minutes(seconds)}; exit ${exit}, ${meaningOfExit(exit)}.`,
+      `${formatRunTime(seconds)}; exit ${exit}, ${meaningOfExit(exit)}.`,
     '',
     ...outcomeMarkdown(result),
-    describePower(result),
+    describeSelfTests(result),
     ...[...describeCrashes(result), ...describePrograms(result)].flatMap((line) => [
       '',
-      plain(line),
+      escapeMarkdown(line),
     ]),
   ];
 }
 
 /** Describes each store crash in a self-test. The lines are also JUnit test case names. */
-export function describeCrashes({ controlCrashes = [] }: NightResult): readonly string[] {
+export function describeCrashes({ controlCrashes = [] }: NightlyResult): readonly string[] {
   return controlCrashes.map(
     ({ cell, seed, crash = 'a node crashed', directory = 'no directory' }) =>
       `Crash in a self-test run of ${cell}, seed ${seed}: ${crash} (${directory})`,
   );
 }
 
-export function describePrograms({ programs = [] }: NightResult): readonly string[] {
+export function describePrograms({ programs = [] }: NightlyResult): readonly string[] {
   return programs.map(
     (program) => `Target ${program.target}: ${formatProgram({ target: program.target, program })}`,
   );
 }
 
 /** Describes how many planted bugs the self-tests detected, and the limits of that result. */
-export function describePower(result: NightResult): string {
+export function describeSelfTests(result: NightlyResult): string {
   const { exit, controls, earlierControls: earlier, findings, blind, cells: own } = result;
   if (own.length === 0 && exit === EXIT.pass)
     return 'Nothing to do: the suite has fewer combinations than shards.';
@@ -71,18 +71,18 @@ export function describePower(result: NightResult): string {
     if (limits.length > 0) return limits.join(' ');
     return 'No bug was planted, so the detection rate of this nightly run is unknown.';
   }
-  const green = exit === EXIT.pass ? 'Passed. ' : '';
+  const passedPrefix = exit === EXIT.pass ? 'Passed. ' : '';
   const all = { count: found + earlier.found, of: planted + earlier.planted };
   const over = earlier.planted === 0 ? '' : `; over all nightly runs ${all.count} of ${all.of}`;
   const { low, high } = shareInterval(all);
   const interval = `detection rate ${Math.round(low * 100)} to ${Math.round(high * 100)} %, 95 % confidence interval`;
   return [
-    `${green}Self-tests detected ${found} of ${plural(planted, 'planted bug')}${over} (${interval}).`,
+    `${passedPrefix}Self-tests detected ${found} of ${plural(planted, 'planted bug')}${over} (${interval}).`,
     ...describeLimits(result),
   ].join(' ');
 }
 
-function describeLimits(result: NightResult): readonly string[] {
+function describeLimits(result: NightlyResult): readonly string[] {
   const {
     controls,
     clientControls,
@@ -97,7 +97,7 @@ function describeLimits(result: NightResult): readonly string[] {
       ? 'Every bug was'
       : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
   const client = `${which} planted in the client, which tests recording and checking but not the store's failover.`;
-  const simulator = `A simulated self-test searches up to ${CONTROL_SEEDS} seeds for its planted bug.`;
+  const simulator = `A simulated self-test searches up to ${SELF_TEST_SEEDS} seeds for its planted bug.`;
   const masked = `Not counted: ${plural(maskedControls, 'self-test run')} whose violations were excused as known failures. Such a bug can pass this suite.`;
   return [
     ...(inClient > 0 ? [client] : []),
@@ -107,18 +107,18 @@ function describeLimits(result: NightResult): readonly string[] {
   ];
 }
 
-function finding({ name, sentence, runs, again }: NightFinding): readonly string[] {
+function finding({ name, sentence, runs, again }: NightlyFinding): readonly string[] {
   const seen = runs
-    .slice(0, RUNS_TOLD)
+    .slice(0, RUNS_LISTED)
     .map(({ cell, seed, directory }) =>
-      plain(`${cell}, seed ${seed}: ${directory ?? 'no directory'}`),
+      escapeMarkdown(`${cell}, seed ${seed}: ${directory ?? 'no directory'}`),
     );
-  const more = runs.length > RUNS_TOLD ? [`- and ${runs.length - RUNS_TOLD} more`] : [];
+  const more = runs.length > RUNS_LISTED ? [`- and ${runs.length - RUNS_LISTED} more`] : [];
   return [
-    `## ${plain(name)}`,
+    `## ${escapeMarkdown(name)}`,
     '',
     // At the start of a line, the store's text could be a workflow command or a heading.
-    ...(sentence === null ? [] : [`First occurrence: ${plain(sentence)}.`, '']),
+    ...(sentence === null ? [] : [`First occurrence: ${escapeMarkdown(sentence)}.`, '']),
     ...(again === null
       ? ['No command to reproduce this finding is available.']
       : [
@@ -128,7 +128,7 @@ function finding({ name, sentence, runs, again }: NightFinding): readonly string
               ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
               : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`,
           '',
-          ...fenced([again.command], 'sh'),
+          ...codeBlock([again.command], 'sh'),
         ]),
     '',
     ...seen.map((line) => `- ${line}`),
@@ -136,20 +136,20 @@ function finding({ name, sentence, runs, again }: NightFinding): readonly string
   ];
 }
 
-function problems({ problems: notRun }: NightResult): readonly string[] {
-  const items = notRun.slice(0, PROBLEMS_TOLD).map((line) => `- ${plain(line)}`);
+function problems({ problems: notRun }: NightlyResult): readonly string[] {
+  const items = notRun.slice(0, PROBLEMS_LISTED).map((line) => `- ${escapeMarkdown(line)}`);
   return items.length === 0 ? [] : ['## Not run', '', ...items];
 }
 
-function cells({ cells: all }: NightResult): readonly string[] {
-  const rows = all.slice(0, CELLS_TOLD).map(({ cell, runs, exit, lastAt }) => {
+function cells({ cells: all }: NightlyResult): readonly string[] {
+  const rows = all.slice(0, COMBINATIONS_LISTED).map(({ cell, runs, exit, lastAt }) => {
     const ended = exit === null ? '' : `${exit} ${meaningOfExit(exit)}`;
-    return `| ${plain(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
+    return `| ${escapeMarkdown(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
   });
   const head = ['| combination | runs | worst exit | last run |', '| --- | ---: | --- | --- |'];
   return ['## Combinations', '', ...head, ...rows];
 }
 
-function minutes(seconds: number): string {
+function formatRunTime(seconds: number): string {
   return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }

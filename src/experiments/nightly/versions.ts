@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { UserError } from '../../lib/user-error.ts';
-import { type Cell, wordsOf } from './cells.ts';
+import { type Combination, optionsToArgs } from './combinations.ts';
 import { readRunConfig } from '../run/options.ts';
 import { digestInputs } from '../sweep/inputs.ts';
-import type { NightParts } from './night.ts';
-import { flagsOf } from './suite.ts';
+import type { SchedulerOptions } from './scheduler.ts';
+import { toRunFlags } from './suite.ts';
 
 /**
  * Computes a version hash for each combination. A target's files are read once for all its
@@ -14,26 +14,26 @@ import { flagsOf } from './suite.ts';
  * @param revision - the revision of Gong
  */
 export async function readVersions(
-  cells: readonly Cell[],
+  cells: readonly Combination[],
   revision: string,
-): Promise<Required<Pick<NightParts, 'versionOf' | 'buildOf'>>> {
+): Promise<Required<Pick<SchedulerOptions, 'versionOf' | 'buildOf'>>> {
   const builds = new Map<string, string>();
   const real = cells.filter(({ simulated }) => simulated === undefined);
   for (const [target, own] of Map.groupBy(real, (cell) => cell.target)) {
     builds.set(target, await digestTarget(own, revision));
   }
-  const buildOf = ({ simulated, target }: Cell): string | undefined =>
+  const buildOf = ({ simulated, target }: Combination): string | undefined =>
     simulated === undefined ? builds.get(target) : undefined;
   // The default duration depends on the budget, which may differ when a nightly run is resumed.
-  const versionOf = (cell: Cell): string =>
+  const versionOf = (cell: Combination): string =>
     digest([buildOf(cell) ?? revision, { ...cell.options, duration: undefined }]);
   return { versionOf, buildOf };
 }
 
-async function digestTarget(cells: readonly Cell[], revision: string): Promise<string> {
+async function digestTarget(cells: readonly Combination[], revision: string): Promise<string> {
   const runs = [];
   for (const { options } of cells) {
-    runs.push({ config: await readRunConfig(flagsOf(options)), words: wordsOf(options) });
+    runs.push({ config: await readRunConfig(toRunFlags(options)), args: optionsToArgs(options) });
   }
   const isBuiltIn = runs.some(({ config }) => !config.isTargetFile);
   try {

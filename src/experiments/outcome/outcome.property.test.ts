@@ -2,7 +2,7 @@ import { globSync, readFileSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { runs } from '../../../checker/testing/runs.ts';
+import { scaleRuns } from '../../../checker/testing/runs.ts';
 import { type Captured, runCaptured } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns, SCRIPTS } from '../../dev/testing/scripted-runs.ts';
@@ -86,7 +86,7 @@ test('compare ends with the exit code of its worst run', async () => {
       const [directory = ''] = globSync(`${project.root}/compare/*`);
       expectFormatsAgree(result, directory, 'comparison', 'comparison.json');
     }),
-    { numRuns: runs(80), seed: 46 },
+    { numRuns: scaleRuns(80), seed: 46 },
   );
 });
 
@@ -106,7 +106,7 @@ test('stale --read-modes ends with the exit code of its worst run', async () => 
       expect(result.exit).toBe(worst(scripted.performed.map((run) => countedExit(run.script))));
       if (next[0] !== 'unstarted') expectReasons(result);
     }),
-    { numRuns: runs(160), seed: 46 },
+    { numRuns: scaleRuns(160), seed: 46 },
   );
 });
 
@@ -123,7 +123,7 @@ function exitsOfTasks(root: string): number[] {
   });
 }
 
-const CELLS = 4;
+const SWEEP_RUNS = 4;
 const call = fc.record({
   shard: fc.constantFrom(1, 2),
   next: scripts(2),
@@ -145,9 +145,10 @@ test('resuming or merging a sweep never erases a failure or hides a missing shar
         '--results-dir',
         project.root,
       ];
-      for (const { shard, next, damagesCells } of calls) {
+      for (const { shard, next, damagesCells: damagesResults } of calls) {
         const pattern = `${project.root}/sweep/*-${shard}-of-2`;
-        if (damagesCells) for (const file of globSync(`${pattern}/cells/*`)) truncateSync(file, 20);
+        if (damagesResults)
+          for (const file of globSync(`${pattern}/cells/*`)) truncateSync(file, 20);
         const before = scripted.performed.length;
         const result = await gong(next, ...sweep, '--shard', `${shard}/2`);
         const [root = ''] = globSync(pattern);
@@ -161,10 +162,12 @@ test('resuming or merging a sweep never erases a failure or hides a missing shar
       const merged = await gong([], 'merge', ...shards, '--results-dir', `${project.root}/all`);
       const exits = exitsOfTasks(project.root);
       const stored = globSync(`${project.root}/sweep/*/cells/*`).length;
-      expect(merged.exit).toBe(worst([...exits, Math.min(exits.length, stored) < CELLS ? 75 : 0]));
+      expect(merged.exit).toBe(
+        worst([...exits, Math.min(exits.length, stored) < SWEEP_RUNS ? 75 : 0]),
+      );
       const [root = ''] = globSync(`${project.root}/all/sweep/*`);
       expectFormatsAgree(merged, root, 'sweep', 'result.json');
     }),
-    { numRuns: runs(120), seed: 46 },
+    { numRuns: scaleRuns(120), seed: 46 },
   );
 });

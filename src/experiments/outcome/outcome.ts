@@ -25,7 +25,7 @@ export interface CountedRun {
 }
 
 /** One cause of an exit code other than 0. */
-export interface Reason {
+export interface FailureReason {
   readonly exit: ExitCode;
   /** The variant or combination concerned; null if the reason concerns the whole set. */
   readonly subject: string | null;
@@ -37,7 +37,7 @@ export interface Reason {
 }
 
 /** The excused violations of one variant, combination or read mode. */
-export interface Excused {
+export interface ExcusedViolations {
   readonly subject: string;
   readonly runs: { readonly count: number; readonly of: number };
   readonly anomalies: readonly ExcusedAnomaly[];
@@ -49,11 +49,11 @@ export interface Excused {
 export interface SetOutcome {
   readonly exit: ExitCode;
   /** Sorted by the precedence of their exit codes. */
-  readonly reasons: readonly Reason[];
-  readonly excused: readonly Excused[];
+  readonly reasons: readonly FailureReason[];
+  readonly excused: readonly ExcusedViolations[];
 }
 
-const RETRIED: ReadonlySet<ExitCode> = new Set([
+const RETRIED_EXITS: ReadonlySet<ExitCode> = new Set([
   EXIT.infrastructure,
   EXIT.interrupted,
   EXIT.terminated,
@@ -61,7 +61,7 @@ const RETRIED: ReadonlySet<ExitCode> = new Set([
 
 /** Returns whether a run with this exit code is retried, because it did not test the store. */
 export function isRetried(exit: number | null): boolean {
-  return RETRIED.has(exitOfProcess(exit));
+  return RETRIED_EXITS.has(exitOfProcess(exit));
 }
 
 /**
@@ -74,24 +74,24 @@ export function isRetried(exit: number | null): boolean {
  */
 export function decideOutcome(
   runs: readonly CountedRun[],
-  problems: readonly Reason[] = [],
+  problems: readonly FailureReason[] = [],
 ): SetOutcome {
-  const counted = withoutRetried(runs.filter(({ isAuxiliary }) => isAuxiliary !== true));
+  const counted = dropRetriedRuns(runs.filter(({ isAuxiliary }) => isAuxiliary !== true));
   const subjects = [...Map.groupBy(counted, ({ subject }) => subject)];
   const all = [
-    ...subjects.flatMap(([subject, own]) => reasonsOfSubject(subject, own)),
+    ...subjects.flatMap(([subject, own]) => collectReasons(subject, own)),
     ...problems.filter(({ exit }) => exit !== EXIT.pass),
   ];
   const reasons = all.toSorted((a, b) => comparePrecedence(a.exit, b.exit));
   return {
     exit: reasons[0]?.exit ?? EXIT.pass,
     reasons,
-    excused: subjects.flatMap(([subject, own]) => excusedOfSubject(subject, own)),
+    excused: subjects.flatMap(([subject, own]) => collectExcused(subject, own)),
   };
 }
 
 /** Returns the failure reason for an interrupted set of runs, or nothing if no signal arrived. */
-export function interruption(exit: ExitCode | undefined): readonly Reason[] {
+export function interruptionReasons(exit: ExitCode | undefined): readonly FailureReason[] {
   return exit === undefined
     ? []
     : [{ exit, subject: null, text: 'a signal interrupted the command before all runs finished' }];
@@ -102,7 +102,7 @@ function comparePrecedence(a: ExitCode, b: ExitCode): number {
   return worstExit([a, b]) === a ? -1 : 1;
 }
 
-function withoutRetried(runs: readonly CountedRun[]): readonly CountedRun[] {
+function dropRetriedRuns(runs: readonly CountedRun[]): readonly CountedRun[] {
   const lastAttempts = new Map(runs.map(({ task }, index) => [task, index]));
   return runs.filter(
     ({ task, exit }, index) =>
@@ -110,7 +110,7 @@ function withoutRetried(runs: readonly CountedRun[]): readonly CountedRun[] {
   );
 }
 
-function reasonsOfSubject(subject: string, runs: readonly CountedRun[]): readonly Reason[] {
+function collectReasons(subject: string, runs: readonly CountedRun[]): readonly FailureReason[] {
   const byExit = Map.groupBy(runs, ({ exit }) => exitOfProcess(exit));
   byExit.delete(EXIT.pass);
   return Array.from(byExit, ([exit, failed]) => {
@@ -120,12 +120,15 @@ function reasonsOfSubject(subject: string, runs: readonly CountedRun[]): readonl
       subject,
       text: first?.why ?? (first?.exit === null ? 'the run was killed' : ''),
       runs: { count: failed.length, of: runs.length },
-      ...directoryOf(first),
+      ...pickDirectory(first),
     };
   });
 }
 
-function excusedOfSubject(subject: string, runs: readonly CountedRun[]): readonly Excused[] {
+function collectExcused(
+  subject: string,
+  runs: readonly CountedRun[],
+): readonly ExcusedViolations[] {
   const affected = runs.filter(({ excused = [] }) => excused.length > 0);
   if (affected.length === 0) return [];
   const byKind = Map.groupBy(
@@ -138,9 +141,9 @@ function excusedOfSubject(subject: string, runs: readonly CountedRun[]): readonl
     excuse: each[0]?.excuse,
   }));
   const counts = { count: affected.length, of: runs.length };
-  return [{ subject, runs: counts, anomalies, ...directoryOf(affected[0]) }];
+  return [{ subject, runs: counts, anomalies, ...pickDirectory(affected[0]) }];
 }
 
-function directoryOf(run: CountedRun | undefined): { readonly directory?: string } {
+function pickDirectory(run: CountedRun | undefined): { readonly directory?: string } {
   return typeof run?.directory === 'string' ? { directory: run.directory } : {};
 }

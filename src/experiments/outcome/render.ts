@@ -1,9 +1,9 @@
 import { meaningOfExit } from '../../report/index.ts';
 import type { Suite, TestCase } from '../../report/junit-elements.ts';
-import { plain, printable, shortened } from '../../report/markdown.ts';
+import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import type { Excused, Reason, SetOutcome } from './outcome.ts';
+import type { ExcusedViolations, FailureReason, SetOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
 
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
@@ -15,14 +15,14 @@ const FAILURES: ReadonlySet<ExitCode> = new Set([
 ]);
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
-export function describeReason(reason: Reason): string {
+export function describeReason(reason: FailureReason): string {
   const { exit, text } = reason;
   const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeScope(reason), text];
   return oneLine(parts.filter((part) => part !== '').join(': '));
 }
 
 /** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
-export function describeExcused(excused: Excused): string {
+export function describeExcused(excused: ExcusedViolations): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
@@ -43,7 +43,7 @@ export function outcomeText(outcome: SetOutcome): string {
 
 /** Returns a Markdown list followed by a blank line, or no lines if there is nothing to report. */
 export function outcomeMarkdown(outcome: SetOutcome): readonly string[] {
-  const items = outcomeLines(outcome).map((line) => `- ${plain(line)}`);
+  const items = outcomeLines(outcome).map((line) => `- ${escapeMarkdown(line)}`);
   return items.length === 0 ? [] : [...items, ''];
 }
 
@@ -80,12 +80,12 @@ export function outcomeSuite({ reasons, excused }: SetOutcome): Suite {
   };
 }
 
-function describeScope({ subject, runs }: Pick<Reason, 'subject' | 'runs'>): string {
+function describeScope({ subject, runs }: Pick<FailureReason, 'subject' | 'runs'>): string {
   const counted = runs === undefined ? null : `${runs.count} of ${plural(runs.of, 'run')}`;
   return [subject, counted].filter((part) => part !== null).join(', ');
 }
 
 /** Truncates the text enough that no report format has to truncate it again. */
 function oneLine(text: string): string {
-  return printable(shortened(text, 360));
+  return sanitizeLine(truncate(text, 360));
 }

@@ -1,6 +1,6 @@
 import { classifyRun } from '../../analysis/anomalies/classify.ts';
 import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
-import type { Limits } from '../../analysis/judge/allowance.ts';
+import type { Limits } from '../../analysis/judge/analysis-budget.ts';
 import type { DocumentedAnomalies, FoundAnomaly } from '../../results/anomalies.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';

@@ -45,7 +45,7 @@ export const DOCKER: ClusterKind = {
 };
 
 /** The capabilities that need support from the target as well as from the cluster. */
-export const BY_TARGET: ReadonlySet<Capability> = new Set<Capability>([
+export const TARGET_DEPENDENT_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
   'membership',
   'leadership',
   'damage',
@@ -71,7 +71,7 @@ export const CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
 ]);
 
 /** The cluster kinds that Gong can start, by their `--cluster` value. */
-export const STARTED: ReadonlyMap<string, ClusterKind> = new Map([
+export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
   ['local', LOCAL],
   ['docker', DOCKER],
 ]);

@@ -1,7 +1,7 @@
 import type { RunFlags } from './options.ts';
 
 /** The default options of `gong run`. */
-export const USUAL_FLAGS: RunFlags = {
+export const DEFAULT_RUN_FLAGS: RunFlags = {
   target: 'raft',
   cluster: 'local',
   duration: '30s',

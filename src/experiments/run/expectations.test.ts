@@ -10,7 +10,7 @@ import { describeExpectations } from '../../report/index.ts';
 import type { Expectation } from '../../results/expectations.ts';
 import { exitOfVerdict } from '../../results/verdict-exit.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { applyExpectations, expectationsOf, readExpectations } from './expectations.ts';
+import { applyExpectations, loadExpectations, readExpectations } from './expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 let directory: string;
@@ -30,7 +30,7 @@ const ENTRY: Expectation = {
 };
 const RUN = { target: 'raft', workload: 'register', today: '2026-11-21' };
 
-function verdictOf(
+function makeVerdict(
   failed: readonly { readonly key: string; readonly f: string }[],
   counts: { readonly invalid?: number; readonly unknown?: number } = {},
 ): JudgeVerdict {
@@ -61,7 +61,7 @@ const apply = (
 };
 
 test('a known violation is excused on its expiry date but not on the day after', () => {
-  const verdict = verdictOf([{ key: 'k1', f: 'read' }]);
+  const verdict = makeVerdict([{ key: 'k1', f: 'read' }]);
   const known = apply([ENTRY], verdict, { ...RUN, today: '2026-12-31' });
   expect(known).toMatchObject({ excuses: true, entries: [{ outcome: 'seen', keys: 1 }] });
   expect(exitOfVerdict(verdict, known)).toBe(EXIT.pass);
@@ -75,7 +75,7 @@ test('a known violation is excused on its expiry date but not on the day after',
 });
 
 test('one violation that no --expect entry covers fails the run', () => {
-  const verdict = verdictOf([
+  const verdict = makeVerdict([
     { key: 'k1', f: 'read' },
     { key: 'k2', f: 'write' },
   ]);
@@ -93,7 +93,7 @@ test('one violation that no --expect entry covers fails the run', () => {
 });
 
 test('failed keys that the verdict does not list are excused only by an entry without a key or f', () => {
-  const verdict = verdictOf([{ key: 'k1', f: 'read' }], { invalid: 150 });
+  const verdict = makeVerdict([{ key: 'k1', f: 'read' }], { invalid: 150 });
   expect(apply([{ ...ENTRY, f: 'read' }], verdict).excuses).toBe(false);
   expect(apply([ENTRY], verdict).excuses).toBe(true);
 });
@@ -111,7 +111,7 @@ function excuses(
     explanation: '',
   }));
   const expected = { file: 'known.json', entries: [{ ...ENTRY, ...entry }] };
-  const verdict = verdictOf([{ key: 'k1', f: 'read' }]);
+  const verdict = makeVerdict([{ key: 'k1', f: 'read' }]);
   const applied = applyExpectations(expected, RUN, verdict, { violations, faults });
   expect(applied.excusedKeys).toEqual(applied.excuses ? ['k1'] : []);
   return applied.excuses;
@@ -141,25 +141,25 @@ test('an --expect entry that lists faults applies only to runs with one of those
 });
 
 test('a run with an excused violation and an undecided key exits as undecided', () => {
-  const verdict = verdictOf([{ key: 'k1', f: 'read' }], { unknown: 1 });
+  const verdict = makeVerdict([{ key: 'k1', f: 'read' }], { unknown: 1 });
   expect(exitOfVerdict(verdict, apply([ENTRY], verdict))).toBe(EXIT.unknown);
 });
 
 test('an expected violation that does not occur is reported without failing the run, unless the verdict is undecided', () => {
-  const passed = verdictOf([]);
+  const passed = makeVerdict([]);
   const gone = apply([ENTRY], passed);
   expect(gone).toMatchObject({ excuses: false, entries: [{ outcome: 'not-seen' }] });
   expect(exitOfVerdict(passed, gone)).toBe(EXIT.pass);
   expect(describeExpectations(gone)[0]).toMatch(/remove .*known\.json/);
   const old = describeExpectations(apply([ENTRY], passed, { ...RUN, today: '2027-01-01' }));
   expect(old[0]).toContain('expired on 2026-12-31');
-  for (const verdict of [undefined, verdictOf([], { unknown: 1 })]) {
+  for (const verdict of [undefined, makeVerdict([], { unknown: 1 })]) {
     expect(apply([ENTRY], verdict).entries[0]?.outcome).toBe('undecided');
   }
 });
 
 test('--expect entries for other targets and workloads are counted but excuse nothing', () => {
-  const verdict = verdictOf([{ key: 'k1', f: 'read' }]);
+  const verdict = makeVerdict([{ key: 'k1', f: 'read' }]);
   const applied = apply(
     [
       { ...ENTRY, target: 'etcd' },
@@ -203,15 +203,18 @@ test.each<[string, string, string, RegExp]>([
   ['a gate', broken({ check: 'overlap' }), ':5:12', /only "linearizable"/],
   ['a date that does not exist', broken({ expires: '2026-02-30' }), ':7:14', /not a date/],
   ['a malformed date', broken({ expires: 'soon' }), ':7:14', /not a date/],
-])('an --expect file with %s is rejected with its line and column', async (_, text, place, why) => {
-  writeFileSync(file, text);
-  await expect(readExpectations(file)).rejects.toMatchObject({
-    kind: 'usage',
-    code: 'GONG-E183',
-    message: expect.stringContaining(`${file}${place}: `),
-    why: expect.stringMatching(why),
-  });
-});
+])(
+  'an --expect file with %s is rejected with its line and column',
+  async (_, text, location, why) => {
+    writeFileSync(file, text);
+    await expect(readExpectations(file)).rejects.toMatchObject({
+      kind: 'usage',
+      code: 'GONG-E183',
+      message: expect.stringContaining(`${file}${location}: `),
+      why: expect.stringMatching(why),
+    });
+  },
+);
 
 test('a missing --expect file is a usage error', async () => {
   await expect(readExpectations(file)).rejects.toMatchObject({ kind: 'usage', code: 'GONG-E182' });
@@ -219,10 +222,10 @@ test('a missing --expect file is a usage error', async () => {
 
 test('--expect is rejected together with --stop-on-violation', async () => {
   writeFileSync(file, JSON.stringify([ENTRY]));
-  await expect(expectationsOf({ expect: file, stopOnViolation: true })).rejects.toMatchObject({
+  await expect(loadExpectations({ expect: file, stopOnViolation: true })).rejects.toMatchObject({
     kind: 'usage',
     code: 'GONG-E185',
   });
-  expect(await expectationsOf({ stopOnViolation: true })).toBeUndefined();
-  expect((await expectationsOf({ expect: file }))?.entries).toEqual([ENTRY]);
+  expect(await loadExpectations({ stopOnViolation: true })).toBeUndefined();
+  expect((await loadExpectations({ expect: file }))?.entries).toEqual([ENTRY]);
 });

@@ -1,9 +1,9 @@
 import type { ValueNode } from '@humanwhocodes/momoa';
 import type { Classification } from '../../analysis/anomalies/classify.ts';
-import { covers } from '../../analysis/anomalies/excuses.ts';
+import { matchesExpectation } from '../../analysis/anomalies/excuses.ts';
 import type { Violation } from '../../analysis/anomalies/violation.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { warnOfMissingKinds } from '../../report/known-failures.ts';
 import type {
   AppliedExpectation,
@@ -13,7 +13,7 @@ import type {
 import { readTextFile } from '../../results/text-file.ts';
 import { findFaultProblem } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { Misplaced, parseDocument } from '../../results/json-document.ts';
+import { DocumentError, parseDocument } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 
@@ -62,7 +62,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
   try {
     return { file, entries: readEntries(text) };
   } catch (error) {
-    if (!(error instanceof Misplaced)) throw error;
+    if (!(error instanceof DocumentError)) throw error;
     const { line, column } = error.position;
     throw usageError({
       code: 'GONG-E183',
@@ -78,7 +78,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
  *
  * @throws UserError (`usage`): as `readExpectations`; GONG-E185 with `--stop-on-violation`
  */
-export async function expectationsOf(flags: {
+export async function loadExpectations(flags: {
   readonly expect?: string;
   readonly stopOnViolation?: boolean;
 }): Promise<ExpectationFile | undefined> {
@@ -97,7 +97,7 @@ export async function expectationsOf(flags: {
   if (!warned.has(expected.file)) {
     warned.add(expected.file);
     for (const line of warnOfMissingKinds(expected.entries, expected.file)) {
-      process.stderr.write(`${onOneLine(line)}\n`);
+      process.stderr.write(`${escapeToOneLine(line)}\n`);
     }
   }
   return expected;
@@ -105,21 +105,23 @@ export async function expectationsOf(flags: {
 
 function readEntries(text: string): readonly Expectation[] {
   const { body } = parseDocument(text, 'json');
-  if (body.type !== 'Array') throw new Misplaced(body.loc.start, 'expected an array of entries');
+  if (body.type !== 'Array')
+    throw new DocumentError(body.loc.start, 'expected an array of entries');
   return body.elements.map(({ value }, i) => readEntry(value, `[${i}]`));
 }
 
-function readEntry(entry: ValueNode, place: string): Expectation {
-  if (entry.type !== 'Object') throw new Misplaced(entry.loc.start, `${place} must be an object`);
+function readEntry(entry: ValueNode, location: string): Expectation {
+  if (entry.type !== 'Object')
+    throw new DocumentError(entry.loc.start, `${location} must be an object`);
   const fields = new Map<string, string | readonly string[]>();
   for (const { name, value } of entry.members) {
     const field = name.type === 'String' ? name.value : name.name;
-    const at = `${place}.${field}`;
+    const at = `${location}.${field}`;
     if (!FIELDS.has(field)) {
       const why = `${at} is an unknown field; the fields are ${[...FIELDS].join(', ')}`;
-      throw new Misplaced(name.loc.start, why);
+      throw new DocumentError(name.loc.start, why);
     }
-    if (fields.has(field)) throw new Misplaced(name.loc.start, `${at} appears twice`);
+    if (fields.has(field)) throw new DocumentError(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
       fields.set(
         field,
@@ -127,12 +129,12 @@ function readEntry(entry: ValueNode, place: string): Expectation {
       );
       continue;
     }
-    const wrong = wrongValue(field, value);
-    if (wrong !== undefined) throw new Misplaced(value.loc.start, `${at} ${wrong}`);
+    const wrong = findValueProblem(field, value);
+    if (wrong !== undefined) throw new DocumentError(value.loc.start, `${at} ${wrong}`);
     if (value.type === 'String') fields.set(field, value.value);
   }
   for (const name of REQUIRED) {
-    if (!fields.has(name)) throw new Misplaced(entry.loc.start, `${place} has no "${name}"`);
+    if (!fields.has(name)) throw new DocumentError(entry.loc.start, `${location} has no "${name}"`);
   }
   const required = Object.fromEntries(fields) as Record<(typeof REQUIRED)[number], string>;
   return { ...required, check: CHECK };
@@ -140,19 +142,19 @@ function readEntry(entry: ValueNode, place: string): Expectation {
 
 function readNames(
   list: ValueNode,
-  place: string,
+  location: string,
   findProblem: (name: string) => string | undefined,
 ): readonly string[] {
   if (list.type !== 'Array' || list.elements.length === 0) {
-    throw new Misplaced(list.loc.start, `${place} must be an array of at least one string`);
+    throw new DocumentError(list.loc.start, `${location} must be an array of at least one string`);
   }
   return list.elements.map(({ value }, i) => {
     if (value.type !== 'String')
-      throw new Misplaced(value.loc.start, `${place}[${i}] must be a string`);
+      throw new DocumentError(value.loc.start, `${location}[${i}] must be a string`);
     const problem = findProblem(value.value);
     if (problem === undefined) return value.value;
     const shown = JSON.stringify(value.value.slice(0, 60));
-    throw new Misplaced(value.loc.start, `${place}[${i}] is ${shown}, but ${problem}`);
+    throw new DocumentError(value.loc.start, `${location}[${i}] is ${shown}, but ${problem}`);
   });
 }
 
@@ -162,18 +164,18 @@ function findKindProblem(name: string): string | undefined {
 }
 
 /** Returns why the field cannot have this value, or undefined if the value is valid. */
-function wrongValue(field: string, node: ValueNode): string | undefined {
+function findValueProblem(field: string, node: ValueNode): string | undefined {
   if (node.type !== 'String' || node.value === '') return 'must be a non-empty string';
   const shown = JSON.stringify(node.value.slice(0, 60));
   if (field === 'check' && node.value !== CHECK) {
     return `is ${shown}, but only "${CHECK}" is allowed: gates, thresholds and crashes cannot be excused`;
   }
-  return field === 'expires' && !isDay(node.value)
+  return field === 'expires' && !isValidDate(node.value)
     ? `is ${shown}, which is not a date such as 2026-12-31`
     : undefined;
 }
 
-function isDay(text: string): boolean {
+function isValidDate(text: string): boolean {
   if (!/^\d{4}-\d{2}-\d{2}$/.test(text)) return false;
   const date = new Date(`${text}T00:00:00Z`);
   return !Number.isNaN(date.getTime()) && date.toISOString().startsWith(text);
@@ -194,8 +196,8 @@ export function applyExpectations(
 ): AppliedExpectations {
   const { target, workload, today } = run;
   const isCovered = (entry: Expectation, violation: Violation): boolean =>
-    covers(entry, violation, { verdict, faults });
-  const isWhole = verdict !== undefined && verdict.keys.unknown === 0;
+    matchesExpectation(entry, violation, { verdict, faults });
+  const isComplete = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && each.workload === workload);
   const applied = own.map((expectation): AppliedExpectation => {
     const covered = violations.filter((violation) => isCovered(expectation, violation));
@@ -204,7 +206,7 @@ export function applyExpectations(
     const seen = isExpired ? 'expired' : 'seen';
     return {
       expectation,
-      outcome: keys > 0 ? seen : isWhole ? 'not-seen' : 'undecided',
+      outcome: keys > 0 ? seen : isComplete ? 'not-seen' : 'undecided',
       isExpired,
       keys,
     };
@@ -225,6 +227,6 @@ export function applyExpectations(
 }
 
 /** Returns the UTC date, such as `2026-12-31`. */
-export function dayOf(date: Date): string {
+export function formatUtcDate(date: Date): string {
   return date.toISOString().slice(0, 10);
 }

@@ -1,7 +1,7 @@
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-function badValue(flag: string, text: string, form: string, example: string): Error {
+function invalidValueError(flag: string, text: string, form: string, example: string): Error {
   return usageError({
     code: 'GONG-E062',
     what: `${flag} ${text} is not ${form}`,
@@ -11,15 +11,15 @@ function badValue(flag: string, text: string, form: string, example: string): Er
 }
 
 /** Parses a positive duration into nanoseconds. Like all parsers here, it throws a usage error. */
-export function durationFlag(flag: string, text: string): number {
+export function parseDurationFlag(flag: string, text: string): number {
   const ns = parseDuration(text);
   if (ns === undefined || ns <= 0) {
-    throw badValue(flag, text, 'a positive duration with a unit', '30s');
+    throw invalidValueError(flag, text, 'a positive duration with a unit', '30s');
   }
   return ns;
 }
 
-export function integerFlag(
+export function parseIntegerFlag(
   flag: string,
   text: string,
   bounds: { readonly min: number; readonly max: number },
@@ -27,14 +27,15 @@ export function integerFlag(
   const value = /^\d+$/.test(text) ? Number(text) : NaN;
   if (value >= bounds.min && value <= bounds.max) return value;
   const form = `an integer from ${bounds.min} to ${bounds.max}`;
-  throw badValue(flag, text, form, String(bounds.min));
+  throw invalidValueError(flag, text, form, String(bounds.min));
 }
 
 /** Parses a rate such as `500/s` into operations per second. */
-export function rateFlag(flag: string, text: string): number {
+export function parseRateFlag(flag: string, text: string): number {
   const match = /^(\d+(?:\.\d+)?)\/s$/.exec(text);
   const rate = Number(match?.[1]);
-  if (match === null || !(rate > 0)) throw badValue(flag, text, 'a rate per second', '500/s');
+  if (match === null || !(rate > 0))
+    throw invalidValueError(flag, text, 'a rate per second', '500/s');
   return rate;
 }
 
@@ -55,32 +56,32 @@ function parseSize(text: string): number {
 }
 
 /** Parses a positive size such as `2GiB` into bytes. */
-export function sizeFlag(flag: string, text: string): number {
+export function parseSizeFlag(flag: string, text: string): number {
   const bytes = parseSize(text);
-  if (!(bytes > 0)) throw badValue(flag, text, 'a size in KiB, MiB or GiB', '2GiB');
+  if (!(bytes > 0)) throw invalidValueError(flag, text, 'a size in KiB, MiB or GiB', '2GiB');
   return bytes;
 }
 
 /** Parses a time limit and a memory limit, such as `60s,2GiB`. */
-export function budgetFlag(flag: string, text: string): Budget {
+export function parseBudgetFlag(flag: string, text: string): Budget {
   const [time = '', size = '', ...rest] = text.split(',');
   const timeNs = parseDuration(time);
   const memoryBytes = parseSize(size.trim());
   if (timeNs === undefined || timeNs <= 0 || !(memoryBytes > 0) || rest.length > 0) {
-    throw badValue(flag, text, 'a time limit and a memory limit', '60s,2GiB');
+    throw invalidValueError(flag, text, 'a time limit and a memory limit', '60s,2GiB');
   }
   return { timeNs, memoryBytes };
 }
 
 /** Throws a usage error that lists the valid values, unless `value` is one of them. */
-export function oneOf(flag: string, word: string, known: Iterable<string>): void {
-  const words = [...known];
-  if (words.includes(word)) return;
+export function requireOneOf(flag: string, value: string, known: Iterable<string>): void {
+  const values = [...known];
+  if (values.includes(value)) return;
   throw usageError({
     code: 'GONG-E063',
-    what: `unknown value: ${flag} ${word}`,
-    why: `valid values: ${words.join(', ')}`,
-    fix: `pass ${flag} ${words[0] ?? ''}`,
+    what: `unknown value: ${flag} ${value}`,
+    why: `valid values: ${values.join(', ')}`,
+    fix: `pass ${flag} ${values[0] ?? ''}`,
   });
 }
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { listAppend } from '../../../workloads/list-append.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
-import { judgingLevel, withIsolation } from './isolation-flag.ts';
+import { selectIsolationLevel, applyIsolationFlag } from './isolation-flag.ts';
 import { readRunConfig, type RunFlags } from './options.ts';
-import { USUAL_FLAGS } from './defaults.ts';
+import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 import { describePromise } from './system.ts';
-import { misfit } from '../../targets/workload-fit.ts';
+import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
 
 const WITH_LEVELS = {
   ...makeRaftTarget(),
@@ -19,7 +19,7 @@ test.each<[Partial<RunFlags>, string | undefined]>([
   [{ workload: 'bank', isolation: 'serializable' }, 'serializable'],
   [{ workload: 'bank', defect: 'txn-g-single' }, 'snapshot-isolation'],
 ])('a run with %j is checked at the isolation level %s', async (flags, level) => {
-  expect((await readRunConfig({ ...USUAL_FLAGS, ...flags })).isolation).toBe(level);
+  expect((await readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags })).isolation).toBe(level);
 });
 
 test.each<[Partial<RunFlags>, string]>([
@@ -32,26 +32,32 @@ test.each<[Partial<RunFlags>, string]>([
   [{ defect: 'client-loses-writes', workload: 'long-fork' }, 'GONG-E505'],
   [{ defect: 'client-invents-values' }, 'GONG-E505'],
 ])('a run with %j is rejected with %s', async (flags, code) => {
-  await expect(readRunConfig({ ...USUAL_FLAGS, ...flags })).rejects.toMatchObject({ code });
+  await expect(readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags })).rejects.toMatchObject({ code });
 });
 
 test("--isolation changes the target's setting, and the run is checked at the level that the target promises", () => {
-  const settings = withIsolation(WITH_LEVELS, {}, 'repeatable-read');
+  const settings = applyIsolationFlag(WITH_LEVELS, {}, 'repeatable-read');
   expect(settings).toEqual({ 'db.isolation': 'repeatable-read' });
-  expect(() => withIsolation(WITH_LEVELS, settings, 'read-committed')).toThrow('conflicts');
-  expect(() => withIsolation(WITH_LEVELS, {}, 'serializable')).toThrow(
+  expect(() => applyIsolationFlag(WITH_LEVELS, settings, 'read-committed')).toThrow('conflicts');
+  expect(() => applyIsolationFlag(WITH_LEVELS, {}, 'serializable')).toThrow(
     'not a level that raft offers',
   );
   const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
   const run = { target: WITH_LEVELS, promise, workload: listAppend };
-  expect(judgingLevel(run, 'repeatable-read')).toBe('snapshot-isolation');
+  expect(selectIsolationLevel(run, 'repeatable-read')).toBe('snapshot-isolation');
 });
 
 test('the txn workload notes when the target promises less than strict serializability', async () => {
-  const config = await readRunConfig({ ...USUAL_FLAGS, workload: 'txn', defect: 'txn-g2-item' });
+  const config = await readRunConfig({
+    ...DEFAULT_RUN_FLAGS,
+    workload: 'txn',
+    defect: 'txn-g2-item',
+  });
   expect(describePromise(config)).toContain('only serializable');
 });
 
 test('list-append is rejected for a target that supports txn but does not declare the list model', () => {
-  expect(misfit(WITH_LEVELS, { consistency: 'linearizable' }, listAppend)?.code).toBe('GONG-E147');
+  expect(findWorkloadMismatch(WITH_LEVELS, { consistency: 'linearizable' }, listAppend)?.code).toBe(
+    'GONG-E147',
+  );
 });

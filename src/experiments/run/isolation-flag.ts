@@ -3,11 +3,11 @@ import {
   ISOLATION_LEVELS,
   type IsolationLevel,
 } from '../../../checker/index.ts';
-import { levelCalled, plainName } from '../../../checker/startup.ts';
+import { parseLevel, normalizeName } from '../../../checker/startup.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { interpretRun, STRICT } from '../../analysis/judge/interpretation.ts';
+import { interpretRun, STRICT_SERIALIZABLE } from '../../analysis/judge/interpretation.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 type Settings = Readonly<Record<string, string>>;
@@ -17,21 +17,21 @@ type Settings = Readonly<Record<string, string>>;
  *
  * @throws UserError (`usage`): GONG-E500 for an unsupported level, GONG-E501 if `--set` conflicts
  */
-export function withIsolation(
+export function applyIsolationFlag(
   { name, isolation }: Target,
   settings: Settings,
   spelled: string | undefined,
 ): Settings {
   if (spelled === undefined || isolation === undefined) return settings;
   const { setting, levels } = isolation;
-  const asked =
-    levels.find((its) => its === spelled) ??
-    levels.find((its) => canonical(its) === canonical(spelled));
-  if (asked === undefined) throw noSuchLevel(spelled, `${name} offers`, levels);
-  if ((settings[setting] ?? asked) === asked) return { ...settings, [setting]: asked };
+  const requested =
+    levels.find((candidate) => candidate === spelled) ??
+    levels.find((candidate) => canonicalLevelName(candidate) === canonicalLevelName(spelled));
+  if (requested === undefined) throw unsupportedLevelError(spelled, `${name} offers`, levels);
+  if ((settings[setting] ?? requested) === requested) return { ...settings, [setting]: requested };
   throw usageError({
     code: 'GONG-E501',
-    what: `--isolation ${asked} conflicts with --set ${setting}=${settings[setting]}`,
+    what: `--isolation ${requested} conflicts with --set ${setting}=${settings[setting]}`,
     why: `--isolation sets ${setting}`,
     fix: 'pass only one of the two options',
   });
@@ -44,16 +44,16 @@ export function withIsolation(
  * @throws UserError (`usage`): GONG-E500 for a level that the target does not promise, GONG-E502 if
  *   the flag would have no effect, GONG-E507 if a target file promises an unknown level
  */
-export function judgingLevel(
+export function selectIsolationLevel(
   run: {
     readonly target: Target;
     readonly promise: ConsistencyPromise;
     readonly workload: Workload;
   },
-  asked: string | undefined,
+  requested: string | undefined,
 ): IsolationLevel | undefined {
   const { target, promise, workload } = run;
-  const promised = promise.isolation ?? STRICT;
+  const promised = promise.isolation ?? STRICT_SERIALIZABLE;
   if (!ISOLATION_LEVELS.includes(promised)) {
     throw usageError({
       code: 'GONG-E507',
@@ -62,14 +62,15 @@ export function judgingLevel(
       fix: 'return one of these levels from promises() in the target file',
     });
   }
-  const lowered = target.isolation === undefined ? asked : undefined;
+  const lowered = target.isolation === undefined ? requested : undefined;
   if (workload.isolationBy === undefined) {
-    if (lowered !== undefined) throw notOfTransactions(workload.name);
+    if (lowered !== undefined) throw notTransactionalError(workload.name);
     return undefined;
   }
-  const levels = ISOLATION_LEVELS.filter((its) => includesIsolation(promised, its));
-  const level = levels.find((its) => its === canonical(lowered ?? promised));
-  if (level === undefined) throw noSuchLevel(asked ?? '', `${target.name} promises`, levels);
+  const levels = ISOLATION_LEVELS.filter((candidate) => includesIsolation(promised, candidate));
+  const level = levels.find((candidate) => candidate === canonicalLevelName(lowered ?? promised));
+  if (level === undefined)
+    throw unsupportedLevelError(requested ?? '', `${target.name} promises`, levels);
   const { type } = interpretRun({
     model: workload.model,
     isolation: level,
@@ -78,15 +79,18 @@ export function judgingLevel(
   return type === 'isolation' ? level : undefined;
 }
 
-function canonical(name: string): string {
-  return levelCalled(name) ?? plainName(name);
+function canonicalLevelName(name: string): string {
+  return parseLevel(name) ?? normalizeName(name);
 }
 
 /** Weakens the promise if the workload needs strict serializability and the target lacks it. */
-export function promiseFor(promise: ConsistencyPromise, workload: Workload): ConsistencyPromise {
-  const { isolation = STRICT, consistency } = promise;
+export function adjustPromiseForWorkload(
+  promise: ConsistencyPromise,
+  workload: Workload,
+): ConsistencyPromise {
+  const { isolation = STRICT_SERIALIZABLE, consistency } = promise;
   const needsStrict = workload.functions.includes('txn') && workload.isolationBy === undefined;
-  if (!needsStrict || isolation === STRICT || consistency === 'weaker') return promise;
+  if (!needsStrict || isolation === STRICT_SERIALIZABLE || consistency === 'weaker') return promise;
   return {
     ...promise,
     consistency: 'weaker',
@@ -94,20 +98,20 @@ export function promiseFor(promise: ConsistencyPromise, workload: Workload): Con
   };
 }
 
-function notOfTransactions(workload: string): Error {
-  const fitting = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== undefined);
+function notTransactionalError(workload: string): Error {
+  const compatible = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== undefined);
   return usageError({
     code: 'GONG-E502',
     what: `--isolation cannot be used with the workload ${workload}`,
     why: 'this workload is checked for linearizability, not for an isolation level',
-    fix: `remove --isolation, or use one of the workloads ${fitting.map(({ name }) => name).join(', ')}`,
+    fix: `remove --isolation, or use one of the workloads ${compatible.map(({ name }) => name).join(', ')}`,
   });
 }
 
-function noSuchLevel(asked: string, who: string, levels: readonly string[]): Error {
+function unsupportedLevelError(requested: string, who: string, levels: readonly string[]): Error {
   return usageError({
     code: 'GONG-E500',
-    what: `--isolation ${asked} is not a level that ${who}`,
+    what: `--isolation ${requested} is not a level that ${who}`,
     why: `${who} ${levels.join(', ')}`,
     fix: 'pass one of these levels; gong check DIR --isolation LEVEL checks a finished run at any level',
   });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { register } from '../../../workloads/register.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type LoadFlags, loadFlags, operationTimeoutFlag } from './load-flags.ts';
+import { type LoadFlags, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
 
 const FLAGS: LoadFlags = { concurrency: '10', keyOps: '200', set: [] };
 
-const read = (change: Partial<LoadFlags>) => loadFlags({ ...FLAGS, ...change }, register);
+const read = (change: Partial<LoadFlags>) => parseLoadFlags({ ...FLAGS, ...change }, register);
 
 function codeOf(parse: () => unknown): string {
   try {
@@ -44,9 +44,9 @@ test.each<[string, Partial<LoadFlags>]>([
 });
 
 test('--operation-timeout accepts any positive duration that a timer supports', () => {
-  expect(operationTimeoutFlag('5s')).toBe(5e9);
-  expect(operationTimeoutFlag('1us')).toBe(1e3);
-  expect(operationTimeoutFlag('1h')).toBe(3600e9);
-  expect(codeOf(() => operationTimeoutFlag('600h'))).toBe('GONG-E164');
-  expect(codeOf(() => operationTimeoutFlag('0s'))).toBe('GONG-E062');
+  expect(parseOperationTimeout('5s')).toBe(5e9);
+  expect(parseOperationTimeout('1us')).toBe(1e3);
+  expect(parseOperationTimeout('1h')).toBe(3600e9);
+  expect(codeOf(() => parseOperationTimeout('600h'))).toBe('GONG-E164');
+  expect(codeOf(() => parseOperationTimeout('0s'))).toBe('GONG-E062');
 });

@@ -3,7 +3,7 @@ import type { Load } from '../../harness/run-options.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { resolveWorkloadSettings } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, integerFlag, rateFlag, splitSetting } from './flag-values.ts';
+import { parseDurationFlag, parseIntegerFlag, parseRateFlag, splitSetting } from './flag-values.ts';
 
 const CONCURRENCY_MAX = 10_000;
 /** Node.js timers overflow after about 24 days. */
@@ -23,7 +23,7 @@ export interface LoadFlags {
  *
  * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
-export function loadFlags(flags: LoadFlags, workload: Workload): Load {
+export function parseLoadFlags(flags: LoadFlags, workload: Workload): Load {
   const { concurrency, keyOps, values, rate } = flags;
   if (values !== undefined && workload.isolationBy === 'dependencies') {
     throw usageError({
@@ -34,18 +34,18 @@ export function loadFlags(flags: LoadFlags, workload: Workload): Load {
     });
   }
   return {
-    concurrency: integerFlag('--concurrency', concurrency, { min: 1, max: CONCURRENCY_MAX }),
-    keyOps: integerFlag('--key-ops', keyOps, { min: 1, max: 1_000_000 }),
+    concurrency: parseIntegerFlag('--concurrency', concurrency, { min: 1, max: CONCURRENCY_MAX }),
+    keyOps: parseIntegerFlag('--key-ops', keyOps, { min: 1, max: 1_000_000 }),
     values:
-      values === undefined ? undefined : integerFlag('--values', values, { min: 1, max: 1e9 }),
-    ratePerSecond: rate === undefined ? undefined : rateFlag('--rate', rate),
-    settings: resolveWorkloadSettings(workload, ofWorkload(flags.set)),
+      values === undefined ? undefined : parseIntegerFlag('--values', values, { min: 1, max: 1e9 }),
+    ratePerSecond: rate === undefined ? undefined : parseRateFlag('--rate', rate),
+    settings: resolveWorkloadSettings(workload, pickWorkloadSettings(flags.set)),
   };
 }
 
 /** Parses `--operation-timeout` into nanoseconds. */
-export function operationTimeoutFlag(text: string): number {
-  const ns = durationFlag('--operation-timeout', text);
+export function parseOperationTimeout(text: string): number {
+  const ns = parseDurationFlag('--operation-timeout', text);
   if (ns <= OPERATION_TIMEOUT_NS_MAX) return ns;
   throw usageError({
     code: 'GONG-E164',
@@ -56,11 +56,11 @@ export function operationTimeoutFlag(text: string): number {
 }
 
 /** Returns the `--set workload.NAME=VALUE` settings without their prefix. */
-function ofWorkload(pairs: readonly string[]): Readonly<Record<string, string>> {
-  const own = pairs.filter(isOfWorkload).map((pair) => pair.slice(WORKLOAD_PREFIX.length));
+function pickWorkloadSettings(pairs: readonly string[]): Readonly<Record<string, string>> {
+  const own = pairs.filter(isWorkloadSetting).map((pair) => pair.slice(WORKLOAD_PREFIX.length));
   return Object.fromEntries(own.map(splitSetting));
 }
 
-export function isOfWorkload(pair: string): boolean {
+export function isWorkloadSetting(pair: string): boolean {
   return pair.startsWith(WORKLOAD_PREFIX);
 }

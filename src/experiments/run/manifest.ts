@@ -4,7 +4,7 @@ import { type Manifest, MANIFEST_SCHEMA } from '../../results/manifest.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { gongRevision } from './revision.ts';
 import type { RunConfig, RunFlags } from './options.ts';
-import { recordedSettings } from './recorded-settings.ts';
+import { collectEffectiveSettings } from './recorded-settings.ts';
 import { locateProgram } from './tested-program.ts';
 
 export interface RunIdentity {
@@ -19,13 +19,13 @@ export interface RunIdentity {
 }
 
 /** `gong nightly` sets this variable to the source of the command lines that it generates. */
-export const ARGV_FROM = 'GONG_ARGV_FROM';
+export const ARGV_FROM_ENV = 'GONG_ARGV_FROM';
 
 /** Builds the manifest before a run starts. Throws a UserError if the program is not installed. */
-export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<Manifest> {
+export async function buildManifest(config: RunConfig, run: RunIdentity): Promise<Manifest> {
   const { seed, plan } = config;
   const { flags, argv, startedAt, suite } = run;
-  const argvFrom = process.env[ARGV_FROM];
+  const argvFrom = process.env[ARGV_FROM_ENV];
   return {
     schema: MANIFEST_SCHEMA,
     gong: packageJson.version,
@@ -47,7 +47,7 @@ export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<M
     model: config.model,
     ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
     documented: documentedAnomalies(config.promise, config.workload),
-    config: { ...recordedSettings(flags, config), ...run.settings },
+    config: { ...collectEffectiveSettings(flags, config), ...run.settings },
     plan,
   };
 }

@@ -7,11 +7,11 @@ import { RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 
 const read = (change: Partial<RunFlags>) => readRunConfig({ ...RUN_FLAGS, ...change });
 
-function fileOf(name: string, text: string): string {
-  const place = mkdtempSync(path.join(tmpdir(), 'gong-run-config-'));
-  onTestFinished(() => rmSync(place, { recursive: true, force: true }));
-  writeFileSync(path.join(place, name), text);
-  return path.join(place, name);
+function writeTempFile(name: string, text: string): string {
+  const directory = mkdtempSync(path.join(tmpdir(), 'gong-run-config-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  writeFileSync(path.join(directory, name), text);
+  return path.join(directory, name);
 }
 
 const MEMBERS = `functions: ['read', 'write', 'cas'], promises: () => ({ consistency: 'linearizable' }),
@@ -31,7 +31,7 @@ describe('spare nodes', () => {
     const value = { changes: [['n1', 'n2', 'n3', 'n4', 'n5', 'n6']] };
     const add = { ...kill, kind: 'membership', shape: 'add', at: '8s', value };
     const schedule = (...faults: readonly object[]): string =>
-      fileOf('faults.json', JSON.stringify({ schema: 1, faults }));
+      writeTempFile('faults.json', JSON.stringify({ schema: 1, faults }));
     expect(await read({ schedule: schedule(kill, add) })).toMatchObject({ spares: 2 });
     await expect(read({ schedule: schedule(kill) })).rejects.toMatchObject({ code: 'GONG-E125' });
   });
@@ -41,13 +41,13 @@ describe('spare nodes', () => {
       code: 'GONG-E024',
       fix: expect.stringContaining('--spares 1') as unknown,
     });
-    const words = await read({ nemesis: 'membership', spares: '0', duration: '60s' });
-    const shapes = new Set(words.plan.map(({ shape }) => shape));
+    const config = await read({ nemesis: 'membership', spares: '0', duration: '60s' });
+    const shapes = new Set(config.plan.map(({ shape }) => shape));
     expect([...shapes].toSorted()).toEqual(['remove', 'remove-leader']);
   });
 
   test('are rejected, like membership faults, if the target cannot change membership', async () => {
-    const target = fileOf('mine.mjs', `export const target = { ${MEMBERS} };`);
+    const target = writeTempFile('mine.mjs', `export const target = { ${MEMBERS} };`);
     const mine = { target, nodes: '3' };
     await expect(read({ ...mine, spares: '2' })).rejects.toMatchObject({ code: 'GONG-E165' });
     for (const nemesis of ['membership', 'transfer']) {
@@ -65,7 +65,7 @@ describe('spare nodes', () => {
 
   test('are started for a target file that supports membership changes', async () => {
     const admin = 'admin: { members: async () => undefined, changeMembers: async () => ({}) }';
-    const target = fileOf('mine.mjs', `export const target = { ${MEMBERS}, ${admin} };`);
+    const target = writeTempFile('mine.mjs', `export const target = { ${MEMBERS}, ${admin} };`);
     expect(await read({ target, nodes: '3', nemesis: 'membership:add' })).toMatchObject({
       spares: 2,
     });
@@ -78,7 +78,7 @@ describe('--read-from', () => {
       expect(await read({ readFrom })).toMatchObject({ readFrom });
     }
     await expect(read({ readFrom: 'nearest' })).rejects.toMatchObject({ code: 'GONG-E063' });
-    const target = fileOf('mine.mjs', `export const target = { ${MEMBERS} };`);
+    const target = writeTempFile('mine.mjs', `export const target = { ${MEMBERS} };`);
     const mine = { target, nodes: '3' };
     expect(await read({ ...mine, readFrom: 'any' })).toMatchObject({ readFrom: 'any' });
     await expect(read({ ...mine, readFrom: 'leader' })).rejects.toMatchObject({

@@ -12,26 +12,32 @@ import type { Load, RunLimits } from '../../harness/run-options.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import { plainName } from '../../../checker/startup.ts';
+import { normalizeName } from '../../../checker/startup.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
   type Budget,
-  budgetFlag,
-  durationFlag,
-  integerFlag,
-  oneOf,
-  sizeFlag,
+  parseBudgetFlag,
+  parseDurationFlag,
+  parseIntegerFlag,
+  requireOneOf,
+  parseSizeFlag,
 } from './flag-values.ts';
-import { isOfWorkload, loadFlags, operationTimeoutFlag } from './load-flags.ts';
-import { scriptsOf } from './scripts.ts';
-import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } from './system.ts';
-import { thresholdFlags } from './threshold-flags.ts';
-import { type VersionFlags, versionFlags } from './version-flags.ts';
+import { isWorkloadSetting, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
+import { listFaultScripts } from './scripts.ts';
+import {
+  compatibleNemeses,
+  selectModel,
+  readSystem,
+  type SystemUnderTest,
+  type SystemFlags,
+} from './system.ts';
+import { parseThresholdFlags } from './threshold-flags.ts';
+import { type VersionFlags, parseVersionFlags } from './version-flags.ts';
 import { INVENTS_VALUES } from '../../targets/client-bugs.ts';
-import { notForPlantedStore } from '../../targets/planted/index.ts';
+import { plantedStoreConflictError } from '../../targets/planted/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
 /** The options of `gong run`, as parsed from the command line but not yet validated. */
@@ -67,7 +73,7 @@ export interface RunFlags extends SystemFlags, VersionFlags {
 }
 
 /** The validated configuration of a run, including its fault plan. */
-export interface RunConfig extends System {
+export interface RunConfig extends SystemUnderTest {
   /** The name of the model that the checker uses. */
   readonly model: string;
   readonly durationNs: number;
@@ -105,29 +111,30 @@ export async function readRunConfig(
 ): Promise<RunConfig> {
   const spelled = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
   const named =
-    spelled && (workloads.keys().find((its) => plainName(its) === plainName(spelled)) ?? spelled);
-  if (named !== undefined) oneOf('--workload', named, workloads.keys());
+    spelled &&
+    (workloads.keys().find((known) => normalizeName(known) === normalizeName(spelled)) ?? spelled);
+  if (named !== undefined) requireOneOf('--workload', named, workloads.keys());
   checkSuite(flags.suite);
-  const set = flags.set.filter((pair) => !isOfWorkload(pair));
+  const set = flags.set.filter((pair) => !isWorkloadSetting(pair));
   const system = await readSystem({ ...flags, set }, workloads.get(named ?? ''), serverSettings);
   const { workload } = system;
-  const load = loadFlags(flags, workload);
-  const durationNs = durationFlag('--duration', flags.duration);
+  const load = parseLoadFlags(flags, workload);
+  const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
-  const spares = sparesOf(flags, system);
+  const spares = countSpares(flags, system);
   const plan = readPlan(flags, { ...system, spares, seed, durationNs });
   requireCompatibleDefect(system, plan.length > 0);
-  const scripts = scriptsOf(plan, nemeses);
+  const scripts = listFaultScripts(plan, nemeses);
   return {
     ...system,
-    model: modelOf(workload, system.promise),
+    model: selectModel(workload, system.promise),
     durationNs,
     load,
     spares,
-    readFrom: readFromFlag(flags.readFrom, system.target),
+    readFrom: parseReadFrom(flags.readFrom, system.target),
     limits: {
-      operationNs: operationTimeoutFlag(flags.operationTimeout),
-      ...settling(system),
+      operationNs: parseOperationTimeout(flags.operationTimeout),
+      ...startupLimits(system),
       // A target that admits stale reads gets more time to converge.
       ...(documentedAnomalies(system.promise, workload).hasWeakReads && { convergeNs: 3 * SECOND }),
       // These workloads read every key at the end, and a longer run has more keys.
@@ -138,15 +145,16 @@ export async function readRunConfig(
     basePort:
       flags.basePort === undefined
         ? undefined
-        : integerFlag('--base-port', flags.basePort, { min: 1024, max: 32_767 }),
+        : parseIntegerFlag('--base-port', flags.basePort, { min: 1024, max: 32_767 }),
     seed,
-    budget: budgetFlag('--budget', flags.budget),
+    budget: parseBudgetFlag('--budget', flags.budget),
     stopOnViolation: flags.stopOnViolation === true,
-    maxDiskBytes: flags.maxDisk === undefined ? undefined : sizeFlag('--max-disk', flags.maxDisk),
+    maxDiskBytes:
+      flags.maxDisk === undefined ? undefined : parseSizeFlag('--max-disk', flags.maxDisk),
     plan,
-    versions: versionFlags(flags, { ...system, spares, plan }),
+    versions: parseVersionFlags(flags, { ...system, spares, plan }),
     scripts,
-    thresholds: thresholdFlags(flags.threshold, {
+    thresholds: parseThresholdFlags(flags.threshold, {
       functions: workload.functions,
       workload: workload.name,
       hasFaults: plan.length > 0,
@@ -156,7 +164,7 @@ export async function readRunConfig(
 }
 
 /** These names in a results directory are reserved for other purposes. */
-const TAKEN: ReadonlySet<string> = new Set([
+const RESERVED_SUITE_NAMES: ReadonlySet<string> = new Set([
   'latest',
   'nights',
   'sim',
@@ -167,7 +175,7 @@ const TAKEN: ReadonlySet<string> = new Set([
 
 function checkSuite(suite: string): void {
   const isName = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,39}$/.test(suite);
-  if (isName && !TAKEN.has(suite)) return;
+  if (isName && !RESERVED_SUITE_NAMES.has(suite)) return;
   throw usageError({
     code: 'GONG-E384',
     what: `invalid suite name: --suite ${suite}`,
@@ -185,7 +193,7 @@ function whyNotMeasured(model: string, values: string | undefined): string | und
 }
 
 /** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
-function settling({ isInContainers, endpoints, target }: System): Partial<RunLimits> {
+function startupLimits({ isInContainers, endpoints, target }: SystemUnderTest): Partial<RunLimits> {
   const ownNs = endpoints === undefined ? target.startNsMax : undefined;
   if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
   if (isInContainers) return { settleNs: 60 * SECOND, settleAgainNs: 60 * SECOND };
@@ -195,17 +203,21 @@ function settling({ isInContainers, endpoints, target }: System): Partial<RunLim
 /** Builds the fault plan from `--schedule` or `--nemesis`. */
 function readPlan(
   flags: RunFlags,
-  run: System & { readonly spares: number; readonly seed: string; readonly durationNs: number },
+  run: SystemUnderTest & {
+    readonly spares: number;
+    readonly seed: string;
+    readonly durationNs: number;
+  },
 ): readonly PlannedFault[] {
   const { nemesis, nemesisInterval, schedule } = flags;
   const { capabilities, spares, seed, durationNs, target } = run;
-  const fitting = fittingNemeses(target, nemeses, nemesis);
-  const intervalNs = durationFlag('--nemesis-interval', nemesisInterval);
+  const compatible = compatibleNemeses(target, nemeses, nemesis);
+  const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
   const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   if (schedule === undefined) {
     const drawn = planFaults({
-      words: nemesis,
-      nemeses: fitting,
+      specs: nemesis,
+      nemeses: compatible,
       capabilities,
       nodes: run.nodes,
       spares,
@@ -225,7 +237,7 @@ function readPlan(
   }
   const scheduled = readSchedule({
     path: schedule,
-    nemeses: fitting,
+    nemeses: compatible,
     capabilities,
     nodes,
     spares,
@@ -239,18 +251,18 @@ const SPARES_DEFAULT = 2;
 const SPARES_MAX = 4;
 
 /** Returns the value of `--spares`, or a default if the run has membership faults. */
-function sparesOf(
+function countSpares(
   { spares, nemesis, schedule }: RunFlags,
-  { endpoints, capabilities, target }: System,
+  { endpoints, capabilities, target }: SystemUnderTest,
 ): number {
   const canChange = capabilities.has('membership');
   if (spares === undefined) {
-    const words = nemesis.split(',').map((word) => word.trim().split(':')[0] ?? '');
-    const kinds = schedule === undefined ? words : kindsIn(schedule);
-    const isAsked = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
-    return isAsked && canChange ? SPARES_DEFAULT : 0;
+    const specs = nemesis.split(',').map((spec) => spec.trim().split(':')[0] ?? '');
+    const kinds = schedule === undefined ? specs : readScheduledKinds(schedule);
+    const changesMembership = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
+    return changesMembership && canChange ? SPARES_DEFAULT : 0;
   }
-  const count = integerFlag('--spares', spares, { min: 0, max: SPARES_MAX });
+  const count = parseIntegerFlag('--spares', spares, { min: 0, max: SPARES_MAX });
   if (count === 0 || canChange) return count;
   throw usageError({
     code: 'GONG-E165',
@@ -261,7 +273,7 @@ function sparesOf(
 }
 
 /** Ignores an invalid schedule, which `readPlan` rejects later. */
-function kindsIn(schedule: string): readonly string[] {
+function readScheduledKinds(schedule: string): readonly string[] {
   try {
     return readScheduleFile(schedule).faults.map(({ kind }) => kind);
   } catch {
@@ -269,8 +281,8 @@ function kindsIn(schedule: string): readonly string[] {
   }
 }
 
-function readFromFlag(text: string, { hasLeader, name }: Target): ReadFrom {
-  oneOf('--read-from', text, READ_FROM);
+function parseReadFrom(text: string, { hasLeader, name }: Target): ReadFrom {
+  requireOneOf('--read-from', text, READ_FROM);
   const readFrom = READ_FROM.find((one) => one === text) ?? 'any';
   if (readFrom === 'any' || hasLeader === true) return readFrom;
   throw usageError({
@@ -286,16 +298,19 @@ function readFromFlag(text: string, { hasLeader, name }: Target): ReadFrom {
  *
  * @throws UserError (`usage`): GONG-E504 for a planted store, GONG-E505 for a client bug
  */
-function requireCompatibleDefect({ defect, nodes, workload }: System, hasFaults: boolean): void {
+function requireCompatibleDefect(
+  { defect, nodes, workload }: SystemUnderTest,
+  hasFaults: boolean,
+): void {
   if (defect === undefined) return;
   if (PLANTED_STORES.has(defect.name)) {
-    if (nodes > 1) throw notForPlantedStore(defect.name, `--nodes ${nodes}`);
-    if (hasFaults) throw notForPlantedStore(defect.name, 'faults');
+    if (nodes > 1) throw plantedStoreConflictError(defect.name, `--nodes ${nodes}`);
+    if (hasFaults) throw plantedStoreConflictError(defect.name, 'faults');
   }
   const isOfTransactions = defect === INVENTS_VALUES;
   const isIneffective = isOfTransactions
     ? !workload.functions.includes('txn')
-    : 'lie' in defect && workload.isolationBy === 'dependencies';
+    : 'fakeCompletion' in defect && workload.isolationBy === 'dependencies';
   if (!isIneffective) return;
   throw usageError({
     code: 'GONG-E505',

@@ -2,10 +2,10 @@ import type { Manifest } from '../../results/manifest.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
-import { USUAL_FLAGS } from './defaults.ts';
+import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 
 /** Returns the effective value of every option, for `manifest.json`. */
-export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
+export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
   return {
     duration: flags.duration,
     concurrency: config.load.concurrency,
@@ -36,25 +36,27 @@ export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['
 }
 
 /** These defaults depend on the target. For a custom target they are unknown without running it. */
-const OF_TARGET = ['readMode', 'promises', 'keyPrefix', 'workload'];
+const TARGET_DEPENDENT_KEYS = ['readMode', 'promises', 'keyPrefix', 'workload'];
 
 /**
  * Returns the default settings for the manifest's target and workload, so that a report can
  * highlight the changed ones. Returns an empty object if the defaults are unknown.
  */
-export async function usualSettings(manifest: Manifest | undefined): Promise<Manifest['config']> {
+export async function readDefaultSettings(
+  manifest: Manifest | undefined,
+): Promise<Manifest['config']> {
   if (manifest === undefined) return {};
   const isKnown = TARGETS.has(manifest.target);
   const flags: RunFlags = {
-    ...USUAL_FLAGS,
+    ...DEFAULT_RUN_FLAGS,
     ...(isKnown ? { target: manifest.target } : undefined),
     ...(isKnown && workloads.has(manifest.workload) ? { workload: manifest.workload } : undefined),
   };
   try {
-    const settings = recordedSettings(flags, await readRunConfig(flags));
+    const settings = collectEffectiveSettings(flags, await readRunConfig(flags));
     if (isKnown) return settings;
     return Object.fromEntries(
-      Object.entries(settings).filter(([name]) => !OF_TARGET.includes(name)),
+      Object.entries(settings).filter(([name]) => !TARGET_DEPENDENT_KEYS.includes(name)),
     );
   } catch {
     // The report is still useful without the column of defaults.

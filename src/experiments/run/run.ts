@@ -16,7 +16,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { NodeExit } from '../../results/cluster-log.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
-import { diskUse } from '../../results/disk-use.ts';
+import { measureDiskUsage } from '../../results/disk-use.ts';
 import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/run-dir.ts';
 import { readManifest, writeManifest } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
@@ -24,27 +24,27 @@ import type { RunPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram, type TestedProgram } from '../../results/program.ts';
 import { RunLog } from '../../results/run-log.ts';
-import { withVersions } from '../../results/served-versions.ts';
-import { writeJson } from '../../results/whole-file.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { annotateVersions } from '../../results/served-versions.ts';
+import { writeJson } from '../../results/atomic-file.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { exitOfVerdict } from '../../results/verdict-exit.ts';
-import { bringUp, notBack } from './bring-up.ts';
+import { startCluster, nodesUnreachableError } from './start-cluster.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { exitCodeOf, stackOf } from '../../lib/failure-message.ts';
+import { exitCodeOf, formatStack } from '../../lib/failure-message.ts';
 import { printFailure } from '../../report/text/print-failure.ts';
 import { type Assessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
-import { dayOf, type ExpectationFile, expectationsOf } from './expectations.ts';
+import { formatUtcDate, type ExpectationFile, loadExpectations } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
-import { describeDoubts, describeResult } from '../../report/text/result.ts';
-import { manifestOf, type RunIdentity } from './manifest.ts';
-import { factsOf, saveReports } from './save.ts';
+import { describeCaveats, describeResult } from '../../report/text/result.ts';
+import { buildManifest, type RunIdentity } from './manifest.ts';
+import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgram, recordVersions } from './tested-program.ts';
 import { applyServerSettings } from './server-settings.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describePromise } from './system.ts';
-import { borrowed, onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { borrowSignals, onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { describeThresholds } from './threshold-text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -55,7 +55,11 @@ const INTERRUPTED_BUDGET_NS = 5_000_000_000;
 export type RunStage = HarnessStage | 'judge' | 'report';
 
 /** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */
-const WITHOUT_DATA: ReadonlySet<ExitCode> = new Set([EXIT.pass, EXIT.interrupted, EXIT.terminated]);
+const EXITS_WITHOUT_NODE_DATA: ReadonlySet<ExitCode> = new Set([
+  EXIT.pass,
+  EXIT.interrupted,
+  EXIT.terminated,
+]);
 
 /** Extension points for acceptance scenarios and for commands that perform several runs. */
 export interface RunHooks {
@@ -91,14 +95,15 @@ export type PerformRun = typeof performRun;
 /** Performs one run, from planning the faults to writing the reports. */
 export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promise<PerformedRun> {
   const planned = await readRunConfig(flags);
-  const expected = await expectationsOf(flags);
+  const expected = await loadExpectations(flags);
   const config = await applyServerSettings(planned, flags, hooks.signals?.signal);
   const view = hooks.view ?? makeRunView(process.stderr, flags);
-  const say = (text: string): void => view.say(text);
+  const print = (text: string): void => view.print(text);
   // The defect banner is not wrapped, so that its command can be copied.
-  const plan = describeDefect(config, argv) + coloured(describePlan(config), process.stderr);
+  const plan =
+    describeDefect(config, argv) + formatForTerminal(describePlan(config), process.stderr);
   if (flags.dryRun === true) {
-    say(plan);
+    print(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
     return { exit: EXIT.pass };
   }
@@ -107,35 +112,35 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
     hooks.signals === undefined
       ? onSignals(
           'healing faults, stopping and saving results (interrupt again to exit immediately)',
-          say,
+          print,
         )
-      : borrowed(hooks.signals);
+      : borrowSignals(hooks.signals);
   const startedAt = new Date();
   const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
-  if (hooks.view === undefined) say(plan);
+  if (hooks.view === undefined) print(plan);
   const clock = systemClock();
-  const parts = { config, paths, signals, hooks, view, clock };
-  const outcome = await runAndJudge(parts).finally(() => view.close());
-  const assessed = await assess(parts, outcome, expected, startedAt);
-  return { exit: await report({ ...parts, flags, ...assessed }), directory: paths.root };
+  const context = { config, paths, signals, hooks, view, clock };
+  const outcome = await runAndJudge(context).finally(() => view.close());
+  const assessed = await assessRun(context, outcome, expected, startedAt);
+  return { exit: await reportRun({ ...context, flags, ...assessed }), directory: paths.root };
 }
 
-interface Assessed extends Partial<Assessment> {
-  readonly outcome: Outcome;
+interface AssessedRun extends Partial<Assessment> {
+  readonly outcome: RunExecution;
 }
 
 /** Classifies the violations and applies the excuses. If this fails, nothing is excused. */
-async function assess(
-  { config, paths, signals }: Parts,
-  outcome: Outcome,
+async function assessRun(
+  { config, paths, signals }: RunContext,
+  outcome: RunExecution,
   expected: ExpectationFile | undefined,
   startedAt: Date,
-): Promise<Assessed> {
+): Promise<AssessedRun> {
   const { target, workload, promise } = config;
   try {
     const assessment = await assessViolations(outcome.verdict, {
       paths,
-      run: { target: target.name, workload: workload.name, today: dayOf(startedAt) },
+      run: { target: target.name, workload: workload.name, today: formatUtcDate(startedAt) },
       documented: documentedAnomalies(promise, workload),
       expected,
       limits: judgeLimits(config, signals),
@@ -150,7 +155,7 @@ async function assess(
 export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
   const { flags, startedAt, suite } = run;
   const { seed } = config;
-  const manifest = await manifestOf(config, run);
+  const manifest = await buildManifest(config, run);
   const paths = await createDiscardableRunDir({
     resultsDir: flags.resultsDir,
     suite,
@@ -171,7 +176,7 @@ function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[
   }
 }
 
-export interface Outcome {
+export interface RunExecution {
   readonly result: RunResult | undefined;
   readonly verdict: (JudgeVerdict & Pick<JudgeVerdict, 'nodeCrashes'>) | undefined;
   /** Null if the manifest cannot be read. */
@@ -184,7 +189,7 @@ export interface Outcome {
   readonly notes: readonly string[];
 }
 
-export interface Parts {
+export interface RunContext {
   readonly config: RunConfig;
   readonly paths: DiscardableRunDir;
   readonly signals: Signals;
@@ -200,64 +205,65 @@ export interface Parts {
  * @throws UserError if the program is missing. No node has started then, and the run directory is
  *   removed
  */
-export async function runAndJudge(parts: Parts): Promise<Outcome> {
+export async function runAndJudge(context: RunContext): Promise<RunExecution> {
   const errors: unknown[] = [];
   const notes: string[] = [];
   const exits: NodeExit[] = [];
   let result: RunResult | undefined;
-  let verdict: Outcome['verdict'];
-  await using background = startJudge(parts, (text) => {
+  let verdict: RunExecution['verdict'];
+  await using background = startJudge(context, (text) => {
     notes.push(text);
     // Without the background checker, --stop-on-violation has no effect, so warn the user.
-    if (parts.config.stopOnViolation) parts.view.say(`${text}\n`);
+    if (context.config.stopOnViolation) context.view.print(`${text}\n`);
   });
   try {
-    result = await runOnce(parts, background, (exit) => {
+    result = await runOnce(context, background, (exit) => {
       exits.push(exit);
-      parts.view.say(`${describeExit(exit)}\n`);
+      context.view.print(`${describeExit(exit)}\n`);
     });
-    const { endpoints } = parts.config;
+    const { endpoints } = context.config;
     // A run that stops at a violation does not wait for the cluster to recover.
-    const isAsked = !result.interrupted && result.endedEarly?.type !== 'violation';
-    const isBack = result.settledAgain || !isAsked;
-    if (endpoints !== undefined && !isBack) errors.push(notBack(result.silentNodes));
+    const awaitedRecovery = !result.interrupted && result.endedEarly?.type !== 'violation';
+    const hasRecovered = result.settledAgain || !awaitedRecovery;
+    if (endpoints !== undefined && !hasRecovered)
+      errors.push(nodesUnreachableError(result.silentNodes));
   } catch (error) {
     if (isMissingProgram(error)) {
-      await parts.paths.discard();
+      await context.paths.discard();
       throw error;
     }
     errors.push(error);
   }
-  const escaped = parts.config.escaped();
+  const escaped = context.config.uncaughtError();
   if (escaped !== undefined && !errors.includes(escaped)) errors.push(escaped);
   // If there is no history, an error was already recorded above.
-  if (existsSync(parts.paths.history)) {
+  if (existsSync(context.paths.history)) {
     try {
-      parts.view.stage('judge');
-      parts.hooks.onStage?.('judge');
-      const judged = await background.verdict(judgeLimits(parts.config, parts.signals));
+      context.view.stage('judge');
+      context.hooks.onStage?.('judge');
+      const judged = await background.verdict(judgeLimits(context.config, context.signals));
       verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
-      const first = parts.config.versions?.first;
+      const first = context.config.versions?.first;
       if (first !== undefined && result !== undefined) {
-        verdict = await withVersions(
+        verdict = await annotateVersions(
           verdict,
           { first, faults: result.faults },
-          parts.paths.history,
+          context.paths.history,
         );
       }
-      parts.hooks.onStage?.('report');
+      context.hooks.onStage?.('report');
       // `verdict` is already set, so a full disk cannot lose it.
-      const plantedBug = parts.config.defect?.name;
-      await writeJson(parts.paths.verdict, { ...verdict, plantedBug });
+      const plantedBug = context.config.defect?.name;
+      await writeJson(context.paths.verdict, { ...verdict, plantedBug });
     } catch (error) {
       errors.push(error);
     }
   }
-  const manifest = await readManifest(parts.paths.manifest).catch(() => undefined);
+  const manifest = await readManifest(context.paths.manifest).catch(() => undefined);
   return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
 }
 
-function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): RunJudge {
+function startJudge({ config, paths, clock }: RunContext, note: (text: string) => void): RunJudge {
   const { model, isolation, workload, stopOnViolation: isWatching, budget } = config;
   return startRunJudge(
     paths.history,
@@ -267,7 +273,7 @@ function startJudge({ config, paths, clock }: Parts, note: (text: string) => voi
 }
 
 async function runOnce(
-  { config, paths, signals, hooks, view, clock }: Parts,
+  { config, paths, signals, hooks, view, clock }: RunContext,
   judge: RunJudge,
   onNodeExit: (exit: NodeExit) => void,
 ): Promise<RunResult> {
@@ -275,7 +281,7 @@ async function runOnce(
   let cluster: Cluster | undefined;
   const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
   const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
-  const places = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
+  const directories = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
   // Remove the data on any exit. If this process is killed, the supervisor removes it.
   const remove = (): void => {
     if (dataDir !== undefined) rmSync(dataDir, { recursive: true, force: true });
@@ -286,7 +292,7 @@ async function runOnce(
       ...config,
       plantedBug: config.defect?.name,
       nemeses: hooks.nemeses ?? nemeses,
-      beside: hooks.beside,
+      concurrentTask: hooks.beside,
       seeksOverlap: hooks.seeksOverlap,
       paths,
       clock,
@@ -294,7 +300,7 @@ async function runOnce(
       judge,
       ...(maxDiskBytes === undefined
         ? undefined
-        : { disk: { maxBytes: maxDiskBytes, usedBytes: () => diskUse(places) } }),
+        : { disk: { maxBytes: maxDiskBytes, usedBytes: () => measureDiskUsage(directories) } }),
       onNodeExit,
       onProgress: (progress) => view.progress(progress),
       progressIntervalNs: view.progressIntervalNs,
@@ -306,8 +312,8 @@ async function runOnce(
         hooks.onStage?.(stage);
       },
       up: async (signal) => {
-        const say = (text: string): void => view.say(text);
-        cluster = await bringUp({ config, paths, dataDir, clock, signal, say });
+        const print = (text: string): void => view.print(text);
+        cluster = await startCluster({ config, paths, dataDir, clock, signal, print });
         return cluster;
       },
     });
@@ -351,13 +357,15 @@ function judgeLimits({ budget }: RunConfig, signals: Signals): IsolationBudget {
 }
 
 /** Prints the verdict before it writes the reports, which can be slow and can fail. */
-async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): Promise<ExitCode> {
-  const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = parts;
+async function reportRun(
+  context: RunContext & AssessedRun & { readonly flags: RunFlags },
+): Promise<ExitCode> {
+  const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
   const { result, verdict, program, exits, errors, notes } = outcome;
   const promise = describePromise(config);
-  const known = exitOfRun(outcome, { signals, expectations });
+  const known = decideRunExit(outcome, { signals, expectations });
   const isInterrupted = signals.exit !== undefined;
-  const facts = factsOf({
+  const facts = collectRunFacts({
     exit: known,
     isInterrupted,
     result,
@@ -376,11 +384,12 @@ async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): P
     verdict === undefined ? '' : explain(verdict),
     verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
     describeAnomalies(anomalies),
-    describeDoubts(facts),
+    describeCaveats(facts),
   ].join('');
-  sayErrors(errors, parts);
+  printErrors(errors, context);
   const isJson = flags.json === true;
-  if (!isJson && hooks.isQuiet !== true) process.stdout.write(coloured(text, process.stdout));
+  if (!isJson && hooks.isQuiet !== true)
+    process.stdout.write(formatForTerminal(text, process.stdout));
   const time = clock.now();
   const late = await saveReports({
     paths,
@@ -392,28 +401,29 @@ async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): P
     html: flags.html !== false,
     isOneOfSeveral: hooks.view !== undefined,
   });
-  sayErrors(late, parts);
+  printErrors(late, context);
   const exit = worstExit([known, ...late.map((error) => exitCodeOf(error))]);
-  if (WITHOUT_DATA.has(exit)) await rm(paths.archiveDir, { recursive: true, force: true });
+  if (EXITS_WITHOUT_NODE_DATA.has(exit))
+    await rm(paths.archiveDir, { recursive: true, force: true });
   if (isJson) {
     const { seed, nodes, target, workload } = config;
     const names = { target: target.name, program, workload: workload.name };
     const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
-    const said = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
-    const json = runJson(said, { directory: paths.root, ...identity });
+    const reportedFacts = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
+    const json = runJson(reportedFacts, { directory: paths.root, ...identity });
     process.stdout.write(`${JSON.stringify(json)}\n`);
   }
   const meaning = expectations?.excuses === true && exit === 0 ? 'known' : meaningOfExit(exit);
   if (hooks.view === undefined) {
     process.stderr.write(`\nexit ${exit} (${meaning})   seed ${config.seed}   ${paths.root}\n`);
   }
-  logReport(paths, [...notes, text, ...[...errors, ...late].map(stackOf), `exit ${exit}`]);
+  logReport(paths, [...notes, text, ...[...errors, ...late].map(formatStack), `exit ${exit}`]);
   return exit;
 }
 
 /** Returns the exit code of a run, not counting errors in writing its reports. */
-export function exitOfRun(
-  { result, verdict, exits, errors }: Outcome,
+export function decideRunExit(
+  { result, verdict, exits, errors }: RunExecution,
   {
     signals,
     expectations,
@@ -426,33 +436,33 @@ export function exitOfRun(
     ...errors.map((error) => exitCodeOf(error)),
     ...(verdict === undefined ? [] : [exitOfVerdict(verdict, expectations)]),
     ...(signals.exit === undefined ? [] : [signals.exit]),
-    ...exits.flatMap(exitOfNode),
+    ...exits.flatMap(exitCodesForNodeExit),
     ...((result?.gateFailures.length ?? 0) > 0 ? [EXIT.provedNothing] : []),
     ...(result?.statistics?.thresholds.some(({ kept }) => !kept) ? [EXIT.thresholdBroken] : []),
   ]);
 }
 
 /** Returns the exit code that an unexpected node exit causes, or none if a fault explains it. */
-function exitOfNode(exit: NodeExit): readonly ExitCode[] {
+function exitCodesForNodeExit(exit: NodeExit): readonly ExitCode[] {
   if (hasCrashed(exit)) return [EXIT.nodeCrashed];
   return exit.explainedBy === undefined ? [EXIT.infrastructure] : [];
 }
 
-export function sayErrors(
+export function printErrors(
   errors: readonly unknown[],
   { paths, flags }: { readonly paths: RunPaths; readonly flags: RunFlags },
 ): void {
   for (const error of errors) {
     printFailure(error, paths.runLog);
-    if (flags.verbose === true) process.stderr.write(stackOf(error));
+    if (flags.verbose === true) process.stderr.write(formatStack(error));
   }
 }
 
 /** Appends the summary to `run.log`. It was already printed, so a failure here is not fatal. */
-function logReport(paths: RunPaths, parts: readonly string[]): void {
+function logReport(paths: RunPaths, context: readonly string[]): void {
   try {
     using log = new RunLog(paths.runLog);
-    for (const part of parts) if (part !== '') log.line(part);
+    for (const part of context) if (part !== '') log.line(part);
   } catch (error) {
     printFailure(error);
   }

@@ -14,18 +14,17 @@ import type { FoundAnomaly } from '../../results/anomalies.ts';
 import { ClusterLog, type NodeExit } from '../../results/cluster-log.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { cannotWrite } from '../../results/write-error.ts';
+import { writeError } from '../../results/write-error.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { runError } from '../../report/text/print-failure.ts';
-import { usualSettings } from './recorded-settings.ts';
+import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailure } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const UNDER_MAX_DISK =
-  '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
+const MAX_DISK_NOTE = '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
 
 /** Collects, from memory, the same facts that the saved run directory will contain. */
-export function factsOf(ended: {
+export function collectRunFacts(ended: {
   readonly exit: ExitCode;
   readonly isInterrupted: boolean;
   readonly result: RunResult | undefined;
@@ -48,7 +47,7 @@ export function factsOf(ended: {
       interrupted: isInterrupted,
       endedEarly: result?.endedEarly ?? null,
       errors: errors.map(runError),
-      gatesKept: result?.gatesKept ?? [],
+      gatesKept: result?.passedGates ?? [],
       // An interrupted run does not wait for the nodes to respond.
       silentNodes: isInterrupted ? [] : (result?.silentNodes ?? []),
       expectations: expectations ?? null,
@@ -64,7 +63,7 @@ export function factsOf(ended: {
  * @param options.time - nanoseconds since the run began
  * @returns the errors that occurred, in order. A disk write error is reported only once
  */
-export async function saveReports(parts: {
+export async function saveReports(options: {
   readonly paths: RunPaths;
   readonly facts: RunFacts;
   readonly verdict: JudgeVerdict | undefined;
@@ -77,7 +76,7 @@ export async function saveReports(parts: {
   /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
   readonly isOneOfSeveral?: boolean;
 }): Promise<readonly unknown[]> {
-  const { paths, facts, verdict, time, isJson, isDiskBounded, html, isOneOfSeveral } = parts;
+  const { paths, facts, verdict, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
   const errors: unknown[] = [];
   const attempt = async (step: () => void | Promise<void>): Promise<void> => {
     try {
@@ -93,11 +92,11 @@ export async function saveReports(parts: {
     const { problems } = await writeReports(record, {
       opsCsvHistoryBytesMax,
       html: html && !isDiskBounded,
-      usualSettings: await usualSettings(record.manifest),
+      defaultSettings: await readDefaultSettings(record.manifest),
     });
-    const note = isDiskBounded ? UNDER_MAX_DISK : opsCsvNote(record.historyBytes);
-    const said = note === undefined ? problems : [...problems, note];
-    for (const line of said) process.stderr.write(`${line}\n`);
+    const note = isDiskBounded ? MAX_DISK_NOTE : opsCsvNote(record.historyBytes);
+    const messages = note === undefined ? problems : [...problems, note];
+    for (const line of messages) process.stderr.write(`${line}\n`);
   });
   if (verdict?.valid === false) await attempt(() => writeFailure(paths, verdict));
   if (isOneOfSeveral !== true) {
@@ -106,11 +105,15 @@ export async function saveReports(parts: {
     if (process.env['GITHUB_ACTIONS'] === 'true') stream.write(githubAnnotations(facts).join(''));
     await attempt(() => appendToJobSummary(paths.summaryMarkdown));
   }
-  const isTold = (facts.outcome?.errors ?? []).some(({ code }) => code === 'GONG-E041');
-  return errors.filter((error) => !(isTold && error instanceof UserError && isOfDisk(error)));
+  const isDiskErrorReported = (facts.outcome?.errors ?? []).some(
+    ({ code }) => code === 'GONG-E041',
+  );
+  return errors.filter(
+    (error) => !(isDiskErrorReported && error instanceof UserError && isDiskError(error)),
+  );
 }
 
-function isOfDisk({ code }: UserError): boolean {
+function isDiskError({ code }: UserError): boolean {
   return code === 'GONG-E041';
 }
 
@@ -127,6 +130,6 @@ export async function appendToJobSummary(markdown: string): Promise<void> {
   try {
     await appendFile(summary, await readFile(markdown, 'utf8'));
   } catch (cause) {
-    throw cannotWrite(summary, cause);
+    throw writeError(summary, cause);
   }
 }

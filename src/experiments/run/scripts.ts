@@ -15,14 +15,14 @@ import { usageError } from '../../lib/failure-message.ts';
  *
  * @throws UserError (`usage`, GONG-E150) if a script cannot be executed
  */
-export function scriptsOf(
+export function listFaultScripts(
   plan: readonly PlannedFault[],
   nemeses: ReadonlyMap<string, Nemesis>,
 ): readonly string[] {
   const hooked = plan.filter(({ kind }) => nemeses.get(kind)?.requires === 'hooks');
   const scripts = [...new Set(hooked.map(({ shape }) => shape))];
   for (const script of scripts) {
-    const why = cannotRun(script);
+    const why = findScriptProblem(script);
     if (why === undefined) continue;
     throw usageError({
       code: 'GONG-E150',
@@ -34,11 +34,11 @@ export function scriptsOf(
   return scripts;
 }
 
-function cannotRun(script: string): string | undefined {
+function findScriptProblem(script: string): string | undefined {
   try {
     if (!statSync(script).isFile()) return 'the path is not a regular file';
     accessSync(script, constants.X_OK);
-    return cannotInterpret(script);
+    return findInterpreterProblem(script);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT')
@@ -51,15 +51,15 @@ function cannotRun(script: string): string | undefined {
 const HEAD_BYTES = 256;
 
 /** Detects a missing interpreter, which the OS would misreport as a missing script. */
-function cannotInterpret(script: string): string | undefined {
-  const interpreter = /^#![ \t]*([^ \t\n\0]+)/.exec(headOf(script))?.[1];
+function findInterpreterProblem(script: string): string | undefined {
+  const interpreter = /^#![ \t]*([^ \t\n\0]+)/.exec(readFileHead(script))?.[1];
   if (interpreter === undefined || existsSync(interpreter)) return undefined;
   return interpreter.endsWith('\r')
     ? 'the script has Windows line endings (CR LF), so its #! line names no valid interpreter'
     : `the interpreter ${interpreter} in the script's #! line does not exist`;
 }
 
-function headOf(script: string): string {
+function readFileHead(script: string): string {
   let file: number;
   try {
     file = openSync(script, 'r');

@@ -3,7 +3,7 @@ import type { Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
-import { recordedSettings } from './recorded-settings.ts';
+import { collectEffectiveSettings } from './recorded-settings.ts';
 import { applyServerSettings } from './server-settings.ts';
 
 const ENDPOINT = 'mysql://127.0.0.1:1';
@@ -33,7 +33,7 @@ test('settings reported by the servers determine the isolation level and are rec
   });
   expect(config).toMatchObject({ isolation: 'snapshot-isolation', seed: planned.seed });
   expect(config.settings).not.toHaveProperty(['mariadb.other']);
-  expect(recordedSettings(FLAGS, config)).toMatchObject(reported);
+  expect(collectEffectiveSettings(FLAGS, config)).toMatchObject(reported);
 });
 
 test('a dry run contacts no server', async () => {

@@ -7,11 +7,11 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { defined } from '../../lib/assert.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
-import { scriptsOf } from './scripts.ts';
+import { listFaultScripts } from './scripts.ts';
 import {
   describePromise,
-  fittingNemeses,
-  modelOf,
+  compatibleNemeses,
+  selectModel,
   readSystem,
   type SystemFlags,
 } from './system.ts';
@@ -20,9 +20,9 @@ const register = defined(workloads.get('register'), 'the register workload');
 const staleness = defined(workloads.get('staleness'), 'the staleness workload');
 const HTTP = 'http://127.0.0.1:1';
 
-let place: string;
+let directory: string;
 beforeAll(() => {
-  place = mkdtempSync(path.join(tmpdir(), 'gong-system-'));
+  directory = mkdtempSync(path.join(tmpdir(), 'gong-system-'));
   const target = (change: Readonly<Record<string, string>> = {}): string => {
     const members = {
       functions: `['read', 'write', 'cas']`,
@@ -44,14 +44,14 @@ beforeAll(() => {
     'cut.sh': '#!/bin/sh\n',
     'text.sh': '#!/bin/sh\n',
   };
-  for (const [name, text] of Object.entries(files)) writeFileSync(path.join(place, name), text);
-  chmodSync(path.join(place, 'cut.sh'), 0o755);
+  for (const [name, text] of Object.entries(files)) writeFileSync(path.join(directory, name), text);
+  chmodSync(path.join(directory, 'cut.sh'), 0o755);
 });
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Builds the flags. `@/` in the target stands for this test's temporary directory. */
 function flags(change: Partial<SystemFlags>): SystemFlags {
-  const here = (text: string): string => text.replaceAll('@/', `${place}/`);
+  const here = (text: string): string => text.replaceAll('@/', `${directory}/`);
   const all = {
     target: 'raft',
     cluster: 'local',
@@ -88,9 +88,9 @@ test('--read-mode stale weakens the consistency promise and selects the lagging 
     /--read-mode stale .* only stale-read$/,
   );
   expect(describePromise({ ...system, workload: staleness })).toMatch(/staleness is measured/);
-  expect(modelOf(staleness, system.promise)).toBe('lagging-register');
-  expect(modelOf(staleness, (await read({})).promise)).toBe('cas-register');
-  expect(modelOf(register, system.promise)).toBe('cas-register');
+  expect(selectModel(staleness, system.promise)).toBe('lagging-register');
+  expect(selectModel(staleness, (await read({})).promise)).toBe('cas-register');
+  expect(selectModel(register, system.promise)).toBe('cas-register');
 });
 
 test('--endpoints sets the node count, allows only script faults and adds a key prefix', async () => {
@@ -105,14 +105,15 @@ test('the fault scripts of a plan are listed once each and must be executable fi
   const fault = (kind: string, shape: string): PlannedFault => {
     return { kind, shape, atNs: 0, durationNs: 1, seed: '1' };
   };
-  const [cut, colon] = [path.join(place, 'cut.sh'), path.join(place, 'a:b.sh')];
+  const [cut, colon] = [path.join(directory, 'cut.sh'), path.join(directory, 'a:b.sh')];
   writeFileSync(colon, '#!/bin/sh\n', { mode: 0o755 });
   const plan = [fault('exec', cut), fault('kill', 'one'), fault('exec', colon), fault('exec', cut)];
-  expect(scriptsOf(plan, nemeses)).toEqual([cut, colon]);
+  expect(listFaultScripts(plan, nemeses)).toEqual([cut, colon]);
   for (const name of ['nowhere.sh', 'text.sh', '.']) {
-    expect(() => scriptsOf([fault('exec', path.join(place, name))], nemeses), name).toThrow(
-      expect.objectContaining({ code: 'GONG-E150', kind: 'usage' }),
-    );
+    expect(
+      () => listFaultScripts([fault('exec', path.join(directory, name))], nemeses),
+      name,
+    ).toThrow(expect.objectContaining({ code: 'GONG-E150', kind: 'usage' }));
   }
 });
 
@@ -151,30 +152,30 @@ test.each([
     durationNs: 1e9,
     seed: '1',
   });
-  const script = path.join(place, 'odd.sh');
+  const script = path.join(directory, 'odd.sh');
   writeFileSync(script, text, { mode: 0o755 });
-  expect(() => scriptsOf([fault(script)], nemeses)).toThrow(
+  expect(() => listFaultScripts([fault(script)], nemeses)).toThrow(
     expect.objectContaining({ code: 'GONG-E150', why: expect.stringContaining(why) }),
   );
   for (const good of ['#!/usr/bin/env bash\n', 'exit 0\n', '']) {
     writeFileSync(script, good);
-    expect(scriptsOf([fault(script)], nemeses)).toEqual([script]);
+    expect(listFaultScripts([fault(script)], nemeses)).toEqual([script]);
   }
 });
 
 test('fault shapes that hit the leader are unavailable for a target without a leader', async () => {
   const { target } = await read({ target: '@/launched.mjs', nodes: '3' });
-  const fitting = fittingNemeses(target, nemeses, 'kill,partition');
-  expect([...fitting.keys()]).toEqual([...nemeses.keys()]);
-  const shapes = [...fitting.values()].flatMap((nemesis) => nemesis.shapes);
+  const compatible = compatibleNemeses(target, nemeses, 'kill,partition');
+  expect([...compatible.keys()]).toEqual([...nemeses.keys()]);
+  const shapes = [...compatible.values()].flatMap((nemesis) => nemesis.shapes);
   expect(shapes.length).toBeGreaterThan(0);
   expect(shapes.filter(({ shape }) => shape === 'leader')).toEqual([]);
-  expect(() => fittingNemeses(target, nemeses, 'kill, kill:leader')).toThrow(
+  expect(() => compatibleNemeses(target, nemeses, 'kill, kill:leader')).toThrow(
     expect.objectContaining({ code: 'GONG-E154', kind: 'usage' }),
   );
-  expect(() => fittingNemeses(target, nemeses, 'kill:follower')).toThrow('needs a leader');
+  expect(() => compatibleNemeses(target, nemeses, 'kill:follower')).toThrow('needs a leader');
   const raft = makeRaftTarget();
-  expect(fittingNemeses(raft, nemeses, 'kill:leader').get('kill')).toBe(nemeses.get('kill'));
+  expect(compatibleNemeses(raft, nemeses, 'kill:leader').get('kill')).toBe(nemeses.get('kill'));
 });
 
 test.each(['http://h:1,http://h:1/', 'http://h:1,HTTP://H:1', 'http://h,http://h:80'])(

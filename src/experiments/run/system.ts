@@ -1,11 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import type { IsolationLevel } from '../../../checker/index.ts';
-import { steeringOf } from '../../clusters/steering.ts';
+import { adminCapabilities } from '../../clusters/admin-operations.ts';
 import type { Capability } from '../../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import { dealRoles } from '../../lib/roles.ts';
+import { distributeRoles } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../../targets/client-bugs.ts';
@@ -15,13 +15,23 @@ import { makePlantedTarget } from '../../targets/planted/index.ts';
 import { PLANTED_STORES, type PlantedStore } from '../../targets/planted/stores.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { TARGETS } from '../../targets/index.ts';
-import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
+import {
+  TARGET_DEPENDENT_CAPABILITIES,
+  type ClusterKind,
+  ENDPOINTS,
+  LOCAL,
+  STARTABLE_CLUSTERS,
+} from './clusters.ts';
 import { NODES_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, integerFlag, oneOf, splitSetting } from './flag-values.ts';
+import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
-import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
-import { type FittingWorkload, fittingWorkload } from '../../targets/workload-fit.ts';
+import {
+  selectIsolationLevel,
+  adjustPromiseForWorkload,
+  applyIsolationFlag,
+} from './isolation-flag.ts';
+import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
 
 /** The options of `gong run` that select the system under test and where it runs. */
 export interface SystemFlags {
@@ -40,7 +50,7 @@ export interface SystemFlags {
 type PlantedBug = Defect | ClientBug | PlantedStore;
 
 /** The validated system under test. */
-export interface System extends FittingWorkload {
+export interface SystemUnderTest extends WorkloadChoice {
   readonly target: Target;
   readonly isTargetFile: boolean;
   /** The bug planted in every node or in the clients, if any. */
@@ -63,7 +73,7 @@ export interface System extends FittingWorkload {
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
   /** Returns an uncaught error from the code of a target file, if there was one. */
-  readonly escaped: () => UserError | undefined;
+  readonly uncaughtError: () => UserError | undefined;
 }
 
 const NODES_DEFAULT = 5;
@@ -79,97 +89,105 @@ export async function readSystem(
   flags: SystemFlags,
   workload: Workload | undefined,
   fromServers: Readonly<Record<string, string>> = {},
-): Promise<System> {
-  oneOf('--cluster', flags.cluster, STARTED.keys());
+): Promise<SystemUnderTest> {
+  requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
   const endpoints = readEndpoints(flags);
-  const hookTimeoutNs = durationFlag('--hook-timeout', flags.hookTimeout);
-  const defect = defectFlag(flags);
-  const { target, escaped, isFile } =
-    defect === undefined || 'lie' in defect
+  const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
+  const defect = parseDefectFlag(flags);
+  const { target, uncaughtError, isFile } =
+    defect === undefined || 'fakeCompletion' in defect
       ? await findTarget(flags.target)
-      : plantedTarget(defect);
+      : createPlantedTarget(defect);
   if (endpoints === undefined) requireLaunch(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
-  oneOf('--read-mode', readMode, target.readModes);
+  requireOneOf('--read-mode', readMode, target.readModes);
   const given = Object.fromEntries(flags.set.map(splitSetting));
-  const explicitSettings = withIsolation(target, given, flags.isolation);
+  const explicitSettings = applyIsolationFlag(target, given, flags.isolation);
   const resolved = Object.entries(target.resolveSettings(explicitSettings));
   const settings = Object.fromEntries(
     resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
   );
   const serverSettings = endpoints === undefined ? undefined : fromServers;
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
-  const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
+  const nodes = endpoints?.length ?? parseIntegerFlag('--nodes', count, NODES_BOUNDS);
   const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
-  const fitting = fittingWorkload(target, target.promises(context), workload);
-  const promise = target.promises({ ...context, model: fitting.workload.model });
+  const compatible = chooseWorkload(target, target.promises(context), workload);
+  const promise = target.promises({ ...context, model: compatible.workload.model });
   requireKnownFaults(promise, target.name);
   // A store that Gong did not start empty may still hold the keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
-  const ready = forRun(target, { settings, endpoints, nodes });
+  const ready = configureTarget(target, { settings, endpoints, nodes });
   return {
-    ...fitting,
-    target: withBug(keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix), defect),
+    ...compatible,
+    target: applyClientBug(
+      keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix),
+      defect,
+    ),
     isTargetFile: isFile,
     defect,
     nodes,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
-    capabilities: capabilitiesOf(
-      endpoints === undefined ? (STARTED.get(flags.cluster) ?? LOCAL) : ENDPOINTS,
+    capabilities: supportedCapabilities(
+      endpoints === undefined ? (STARTABLE_CLUSTERS.get(flags.cluster) ?? LOCAL) : ENDPOINTS,
       target,
     ),
     readMode,
     settings,
     explicitSettings,
     serverSettings,
-    promise: promiseFor(promise, fitting.workload),
-    isolation: judgingLevel({ target, promise, ...fitting }, flags.isolation),
+    promise: adjustPromiseForWorkload(promise, compatible.workload),
+    isolation: selectIsolationLevel({ target, promise, ...compatible }, flags.isolation),
     keyPrefix,
     hookTimeoutNs,
-    escaped,
+    uncaughtError,
   };
 }
 
 /** Configures the target for this run. Throws a usage error if its roles need more nodes. */
-function forRun(
+function configureTarget(
   found: Target,
-  { settings, endpoints, nodes }: Pick<System, 'settings' | 'endpoints' | 'nodes'>,
+  { settings, endpoints, nodes }: Pick<SystemUnderTest, 'settings' | 'endpoints' | 'nodes'>,
 ): Target {
   const target = found.configured?.(settings, endpoints) ?? found;
   if (target.roles === undefined) return target;
   // Endpoints list only the nodes that serve clients.
   if (endpoints !== undefined) return { ...target, roles: undefined };
-  dealRoles(target.roles, nodes);
+  distributeRoles(target.roles, nodes);
   return target;
 }
 
 /** Returns the cluster's capabilities, without those that the target does not support. */
-function capabilitiesOf({ capabilities }: ClusterKind, target: Target): ReadonlySet<Capability> {
+function supportedCapabilities(
+  { capabilities }: ClusterKind,
+  target: Target,
+): ReadonlySet<Capability> {
   const known = new Set<Capability>([
-    ...steeringOf(target),
+    ...adminCapabilities(target),
     ...(target.damage === undefined ? [] : (['damage'] as const)),
     ...(target.container?.hasLibcClock === true ? (['clocks'] as const) : []),
   ]);
-  return new Set([...capabilities].filter((one) => !BY_TARGET.has(one) || known.has(one)));
+  return new Set(
+    [...capabilities].filter((one) => !TARGET_DEPENDENT_CAPABILITIES.has(one) || known.has(one)),
+  );
 }
 
 const NODES_BOUNDS = { min: 1, max: NODES_MAX };
 
 interface FoundTarget {
   readonly target: Target;
-  readonly escaped: () => UserError | undefined;
+  readonly uncaughtError: () => UserError | undefined;
   readonly isFile: boolean;
 }
 
 async function findTarget(word: string): Promise<FoundTarget> {
   if (isTargetFile(word)) {
     const { target, code } = await loadTargetFile(word);
-    return { target, escaped: () => code.escaped, isFile: true };
+    return { target, uncaughtError: () => code.uncaughtError, isFile: true };
   }
   const make = TARGETS.get(word);
-  if (make !== undefined) return { target: make(), escaped: () => undefined, isFile: false };
+  if (make !== undefined) return { target: make(), uncaughtError: () => undefined, isFile: false };
   throw usageError({
     code: 'GONG-E063',
     what: `unknown target: --target ${word}`,
@@ -179,38 +197,44 @@ async function findTarget(word: string): Promise<FoundTarget> {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for an unknown bug, GONG-E280 if it cannot be planted */
-function defectFlag(flags: SystemFlags): PlantedBug | undefined {
+function parseDefectFlag(flags: SystemFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
   if (name === undefined) return undefined;
-  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()]);
+  requireOneOf('--defect', name, [
+    ...DEFECTS.keys(),
+    ...CLIENT_BUGS.keys(),
+    ...PLANTED_STORES.keys(),
+  ]);
   const ofClients = CLIENT_BUGS.get(name);
   if (ofClients !== undefined) return ofClients;
-  const stranger = [
+  const conflict = [
     target === 'raft' ? undefined : `--target ${target}`,
     endpoints === undefined ? undefined : '--endpoints',
     cluster === 'local' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
-  if (stranger === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
+  if (conflict === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
     code: 'GONG-E280',
-    what: `--defect ${name} cannot be used with ${stranger}`,
+    what: `--defect ${name} cannot be used with ${conflict}`,
     why: 'server bugs can be planted only in the reference Raft node on a local cluster',
-    fix: `remove ${stranger}, or plant a client bug: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
+    fix: `remove ${conflict}, or plant a client bug: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
   });
 }
 
-function withBug(target: Target, defect: PlantedBug | undefined): Target {
-  return defect !== undefined && 'lie' in defect ? withClientBug(target, defect) : target;
+function applyClientBug(target: Target, defect: PlantedBug | undefined): Target {
+  return defect !== undefined && 'fakeCompletion' in defect
+    ? withClientBug(target, defect)
+    : target;
 }
 
 const PLANTED_ENTRY = fileURLToPath(new URL('../../raft/defects/process/main.ts', import.meta.url));
 
 /** Planted bugs run in a separate program, because the production node has no switch for them. */
-function plantedTarget({ name }: PlantedBug): FoundTarget {
+function createPlantedTarget({ name }: PlantedBug): FoundTarget {
   const store = PLANTED_STORES.get(name);
   const target =
     store !== undefined ? makePlantedTarget(store) : makeRaftTarget(PLANTED_ENTRY, [name]);
-  return { target, escaped: () => undefined, isFile: false };
+  return { target, uncaughtError: () => undefined, isFile: false };
 }
 
 function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): void {
@@ -246,16 +270,16 @@ function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): voi
  * @param specs - the value of `--nemesis`
  * @throws UserError (`usage`, GONG-E154) if `--nemesis` names such a shape
  */
-export function fittingNemeses(
+export function compatibleNemeses(
   target: Target,
   nemeses: ReadonlyMap<string, Nemesis>,
-  words: string,
+  specs: string,
 ): ReadonlyMap<string, Nemesis> {
   if (target.hasLeader === true) return nemeses;
   // A fixed primary can be identified, but there is no failover if it is hit.
   const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
     !hitsLeader && (!needsLeader || target.onlyFollowersDial === true);
-  for (const word of words.split(',').map((one) => one.trim())) {
+  for (const word of specs.split(',').map((one) => one.trim())) {
     const [kind = '', shape] = word.split(':');
     const named = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
     if (named === undefined || isPossible(named)) continue;
@@ -275,7 +299,7 @@ export function fittingNemeses(
 }
 
 /** Returns the workload's model, or its lagging model if the target promises only weaker reads. */
-export function modelOf(workload: Workload, { consistency }: ConsistencyPromise): string {
+export function selectModel(workload: Workload, { consistency }: ConsistencyPromise): string {
   const { model, laggingModel = model } = workload;
   return consistency === 'linearizable' ? model : laggingModel;
 }
@@ -285,10 +309,11 @@ export function describePromise({
   promise,
   readMode,
   workload,
-}: Pick<System, 'promise' | 'readMode'> & { readonly workload: Workload }): string | undefined {
+}: Pick<SystemUnderTest, 'promise' | 'readMode'> & { readonly workload: Workload }):
+  string | undefined {
   const { weaknesses } = documentedAnomalies(promise, workload);
-  const isMeasured = modelOf(workload, promise) !== workload.model;
-  const sentences = weaknesses.map((weakness) => {
+  const isMeasured = selectModel(workload, promise) !== workload.model;
+  const descriptions = weaknesses.map((weakness) => {
     const { allows, note, faults } = weakness;
     const exception =
       weakness.needsOldLeader === true ? ', except after the leader was killed' : '';
@@ -302,5 +327,5 @@ export function describePromise({
       (isMeasured ? 'staleness is measured and does not count as a violation' : allowed)
     );
   });
-  return sentences.length === 0 ? undefined : sentences.join('; and ');
+  return descriptions.length === 0 ? undefined : descriptions.join('; and ');
 }

@@ -3,7 +3,7 @@ import type { Target } from '../../contracts/target.ts';
 import type { HarnessStage } from '../../harness/run-options.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { programOf } from '../../targets/install/catalog.ts';
+import { findInCatalog } from '../../targets/install/catalog.ts';
 import { requireProgram } from '../../targets/install/find.ts';
 import { readManifest, updateManifest } from '../../results/manifest.ts';
 import type { TestedProgram } from '../../results/program.ts';
@@ -23,7 +23,7 @@ export function locateProgram(config: RunConfig): TestedProgram {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   // An upgrade fetches its two programs itself.
   const isInstalled = isLocal && config.versions === undefined && !config.isTargetFile;
-  if (!isInstalled || programOf(name) === undefined) return { name, version: null, path: null };
+  if (!isInstalled || findInCatalog(name) === undefined) return { name, version: null, path: null };
   // etcd has its own error, which names more ways to install it.
   if (name === 'etcd') requireEtcd();
   return { name, version: null, path: requireProgram(name).file };

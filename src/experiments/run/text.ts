@@ -1,9 +1,9 @@
 import type { RunProgress } from '../../harness/progress.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
-import { commandOf, onVictims, withoutDefect } from '../../report/index.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatRunCommand, formatVictims, withoutDefect } from '../../report/index.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import type { RunConfig } from './options.ts';
-import { remarksOfRun } from './warnings.ts';
+import { listRunWarnings } from './warnings.ts';
 import { describePromise } from './system.ts';
 import { plural } from '../../lib/text.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
@@ -28,7 +28,7 @@ export function describePlan(config: RunConfig): string {
     ...describeVersions(config),
     `  workload  ${config.workload.name}, ${pace}, ${describeReads(config)}, ${formatDuration(config.durationNs)}`,
     ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
-    ...remarksOfRun(config).map((remark) => `  note      ${remark}`),
+    ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
     ...(promise === undefined ? [] : [`  promise   ${promise}`]),
     ...describeFaults(plan),
     ...thresholds.map(({ text }) => `  threshold ${text}`),
@@ -50,7 +50,7 @@ export function describeDefect({ defect, seed }: RunConfig, argv: readonly strin
     `*** ${describePlantedBug(name)} ***`,
     `  clients   ${clientSees}`,
     `  source    ${source}`,
-    `  without   ${commandOf(sound)}`,
+    `  without   ${formatRunCommand(sound)}`,
     '*'.repeat(72),
     '',
   ].join('\n');
@@ -82,12 +82,12 @@ export function describeProgress(progress: RunProgress): string {
   const fault =
     activeFault === undefined
       ? ''
-      : `  fault ${activeFault.kind}:${activeFault.shape}${onVictims(activeFault.victims)}`;
+      : `  fault ${activeFault.kind}:${activeFault.shape}${formatVictims(activeFault.victims)}`;
   // Term 0 means that the store reports no terms, so no leader is shown.
   const leader =
     progress.term === 0 ? '' : `  leader ${progress.leader ?? '?'}  term ${progress.term}`;
   return (
-    `${seconds(progress.elapsedNs)}/${seconds(progress.totalNs)}` +
+    `${formatSeconds(progress.elapsedNs)}/${formatSeconds(progress.totalNs)}` +
     `  ${Math.round(progress.okPerSecond)} ok/s` +
     `  p50 ${formatDuration(progress.p50Ns)}  p99 ${formatDuration(progress.p99Ns)}` +
     `  ok ${counts.ok}  fail ${counts.fail}  info ${counts.info}` +
@@ -97,31 +97,31 @@ export function describeProgress(progress: RunProgress): string {
 
 /** Returns a note if the background checker has fallen behind, or else ''. */
 export function describeBacklog({ elapsedNs, judgedNs = elapsedNs }: RunProgress): string {
-  return elapsedNs - judgedNs > BACKLOG_NS ? `  checked up to ${seconds(judgedNs)}` : '';
+  return elapsedNs - judgedNs > BACKLOG_NS ? `  checked up to ${formatSeconds(judgedNs)}` : '';
 }
 
-function seconds(ns: number): string {
+function formatSeconds(ns: number): string {
   return `${Math.round(ns / 1e9)} s`;
 }
 
 /** Lists the planned faults, or summarizes them by kind if there are many. */
 export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
   if (plan.length === 0) return ['  faults    none'];
-  if (plan.length > LISTED_MAX) return summed(plan);
+  if (plan.length > LISTED_MAX) return summarizeFaults(plan);
   return [
     '  faults    times are relative to the start of the workload',
-    ...plan.map(describePlanned),
+    ...plan.map(describePlannedFault),
   ];
 }
 
-function describePlanned(fault: PlannedFault, position: number): string {
-  const at = formatInstant(fault.atNs);
-  const on = onVictims(fault.resolved?.victims ?? fault.assigned ?? []);
+function describePlannedFault(fault: PlannedFault, position: number): string {
+  const at = formatTimestamp(fault.atNs);
+  const on = formatVictims(fault.resolved?.victims ?? fault.assigned ?? []);
   const name = `${fault.kind}:${fault.shape}${on}`;
   return `    ${position + 1}. ${name} at ${at} for ${formatDuration(fault.durationNs)}`;
 }
 
-function summed(plan: readonly PlannedFault[]): readonly string[] {
+function summarizeFaults(plan: readonly PlannedFault[]): readonly string[] {
   const times = plan.map(({ atNs }) => atNs);
   const first = times.reduce((a, b) => Math.min(a, b));
   const last = times.reduce((a, b) => Math.max(a, b));
@@ -129,7 +129,7 @@ function summed(plan: readonly PlannedFault[]): readonly string[] {
   const kinds = Map.groupBy(plan, ({ kind }) => kind);
   const rows = [...kinds].map(([kind, { length }]) => [String(length), kind]);
   return [
-    `  faults    ${plan.length}, about every ${apart} from ${formatInstant(first)} to ${formatInstant(last)}`,
+    `  faults    ${plan.length}, about every ${apart} from ${formatTimestamp(first)} to ${formatTimestamp(last)}`,
     ...formatTable(rows).map((row) => `    ${row}`),
     '    (--dry-run --json lists them all)',
   ];

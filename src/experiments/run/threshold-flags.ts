@@ -7,7 +7,7 @@ import { usageError } from '../../lib/failure-message.ts';
  * @throws UserError (`usage`): GONG-E171 for bad syntax, GONG-E172 for an unknown operation,
  *   GONG-E173 for a bad limit, GONG-E174 for a missing phase, GONG-E175 for unmeasurable staleness
  */
-export function thresholdFlags(
+export function parseThresholdFlags(
   texts: readonly string[],
   run: {
     readonly functions: readonly string[];
@@ -19,7 +19,7 @@ export function thresholdFlags(
 ): readonly Threshold[] {
   return texts.map((text) => {
     const parsed = parseThreshold(text, run.functions);
-    if (!parsed.ok) throw notUnderstood(text, parsed.problem, run.workload);
+    if (!parsed.ok) throw invalidThresholdError(text, parsed.problem, run.workload);
     const { threshold } = parsed;
     const { metric } = threshold;
     if (metric.type === 'staleness' && run.whyNotMeasured !== undefined) {
@@ -43,7 +43,7 @@ export function thresholdFlags(
   });
 }
 
-function notUnderstood(text: string, problem: ThresholdProblem, workload: string): Error {
+function invalidThresholdError(text: string, problem: ThresholdProblem, workload: string): Error {
   const { type, position, found, expected } = problem;
   const at =
     found === '' ? `ends at position ${position}` : `has '${found}' at position ${position}`;

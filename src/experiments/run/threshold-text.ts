@@ -1,9 +1,9 @@
-import { showMeasured } from '../../harness/threshold-result.ts';
+import { formatMeasured } from '../../harness/threshold-result.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 
 /** Formats each threshold with its measured value, or the reason why none was evaluated. */
 export function describeThresholds(
-  asked: readonly unknown[],
+  thresholds: readonly unknown[],
   result:
     | {
         readonly statistics: RunStatisticsSnapshot | undefined;
@@ -12,7 +12,7 @@ export function describeThresholds(
       }
     | undefined,
 ): string {
-  if (asked.length === 0) return '';
+  if (thresholds.length === 0) return '';
   const results = result?.statistics?.thresholds ?? [];
   if (results.length === 0) {
     const isEarly = result?.endedEarly !== undefined && result.endedEarly !== null;
@@ -28,6 +28,6 @@ export function describeThresholds(
 
 function describeThreshold(result: ThresholdResult): string {
   const { text, value, shown, kept } = result;
-  const measured = value === null ? shown : showMeasured({ ...result, value });
+  const measured = value === null ? shown : formatMeasured({ ...result, value });
   return `threshold  ${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}\n`;
 }

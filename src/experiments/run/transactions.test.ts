@@ -8,16 +8,16 @@ import { junitXml } from '../../report/junit.ts';
 import { summaryMarkdown } from '../../report/summary.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const DOOR = join(import.meta.dirname, '../../cli/gong.mjs');
+const GONG_BIN = join(import.meta.dirname, '../../cli/gong.mjs');
 const cwd = mkdtempSync(join(tmpdir(), 'gong-transactions-'));
 const RUN = join(cwd, 'results/latest');
-let ran: Ended;
+let ran: CommandResult;
 
-type Ended = readonly [code: unknown, stdout: string];
+type CommandResult = readonly [code: unknown, stdout: string];
 
-function gong(...words: readonly string[]): Promise<Ended> {
+function gong(...args: readonly string[]): Promise<CommandResult> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [DOOR, ...words], { cwd }, (error, stdout) =>
+    execFile(process.execPath, [GONG_BIN, ...args], { cwd }, (error, stdout) =>
       resolve([error?.code ?? 0, stdout]),
     );
   });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { readRunConfig, type RunFlags } from './options.ts';
-import { USUAL_FLAGS } from './defaults.ts';
+import { DEFAULT_RUN_FLAGS } from './defaults.ts';
 
 const UPGRADE = {
-  ...USUAL_FLAGS,
+  ...DEFAULT_RUN_FLAGS,
   target: 'etcd',
   nemesis: 'rolling:upgrade',
   from: '3.4',
@@ -17,7 +17,7 @@ test.each([
 ])(
   '--nemesis %s moves the nodes from the --from version to the --to version',
   async (nemesis, versions) => {
-    const config = await readRunConfig({ ...USUAL_FLAGS, nemesis, from: 'a', to: 'b' });
+    const config = await readRunConfig({ ...DEFAULT_RUN_FLAGS, nemesis, from: 'a', to: 'b' });
     expect(config.versions).toEqual(versions);
   },
 );

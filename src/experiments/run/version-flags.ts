@@ -2,8 +2,8 @@ import type { VersionChange } from '../../contracts/machine.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { isVersionStep } from '../../harness/faults/version-steps.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { oneOf } from './flag-values.ts';
-import type { System } from './system.ts';
+import { requireOneOf } from './flag-values.ts';
+import type { SystemUnderTest } from './system.ts';
 
 export interface VersionFlags {
   /** The version that all nodes start with. */
@@ -12,7 +12,7 @@ export interface VersionFlags {
   readonly to?: string;
 }
 
-type Run = Pick<System, 'target' | 'endpoints' | 'isInContainers'> & {
+type VersionContext = Pick<SystemUnderTest, 'target' | 'endpoints' | 'isInContainers'> & {
   readonly spares: number;
   readonly plan: readonly PlannedFault[];
 };
@@ -23,41 +23,44 @@ type Run = Pick<System, 'target' | 'endpoints' | 'isInContainers'> & {
  * @throws UserError (`usage`): GONG-E520 if flags, faults and target are incompatible, GONG-E063
  *   for an unknown version
  */
-export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChange | undefined {
+export function parseVersionFlags(
+  { from, to }: VersionFlags,
+  run: VersionContext,
+): VersionChange | undefined {
   const { name, versions } = run.target;
   const shapes = run.plan.filter(isVersionStep).map(({ shape }) => shape);
   const [shape] = shapes;
   if (shape === undefined) {
     if (from === undefined && to === undefined) return undefined;
-    throw refused(
+    throw versionError(
       '--from and --to need a fault that changes versions',
       'without such a fault, no node would run the second version',
       'add rolling:upgrade to --nemesis',
     );
   }
-  const word = `rolling:${shape}`;
-  requireLocal(word, run);
+  const faultName = `rolling:${shape}`;
+  requireLocal(faultName, run);
   if (versions === undefined) {
-    throw refused(
-      `${name} does not support ${word}`,
+    throw versionError(
+      `${name} does not support ${faultName}`,
       'Gong can start only one version of this target',
       'choose a target for which gong target lists versions, or restart nodes with rolling:stop',
     );
   }
   const { known, whyNoDowngrade } = versions;
   if (!from || !to || from === to) {
-    throw refused(
-      `${word} needs two different versions`,
+    throw versionError(
+      `${faultName} needs two different versions`,
       '--from is the version that nodes start with, and --to is the version that they move to',
       `pass both --from and --to${known === undefined ? '' : `; ${name} has ${known.join(' and ')}`}`,
     );
   }
   const [older, newer] = shape === 'upgrade' ? [from, to] : [to, from];
   if (known !== undefined) {
-    oneOf('--from', from, known);
-    oneOf('--to', to, known);
+    requireOneOf('--from', from, known);
+    requireOneOf('--to', to, known);
     if (known.indexOf(older) > known.indexOf(newer)) {
-      throw refused(
+      throw versionError(
         `--from ${from} --to ${to} is not a valid ${shape}`,
         `${name} ${newer} is older than ${older}`,
         `pass --from ${to} --to ${from}`,
@@ -65,7 +68,7 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
     }
   }
   if (shapes.includes('downgrade') && whyNoDowngrade !== undefined) {
-    throw refused(
+    throw versionError(
       `${name} cannot be downgraded from ${newer} to ${older}`,
       whyNoDowngrade,
       `test only the upgrade: --nemesis rolling:upgrade --from ${older} --to ${newer}`,
@@ -74,23 +77,23 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
   return { first: from, older, newer };
 }
 
-function requireLocal(word: string, { isInContainers, spares }: Run): void {
+function requireLocal(faultName: string, { isInContainers, spares }: VersionContext): void {
   if (isInContainers) {
-    throw refused(
-      `${word} does not work with --cluster docker`,
+    throw versionError(
+      `${faultName} does not work with --cluster docker`,
       'the image of an existing container cannot be changed',
       'pass --cluster local',
     );
   }
   if (spares > 0) {
-    throw refused(
-      `${word} does not work with spare nodes`,
+    throw versionError(
+      `${faultName} does not work with spare nodes`,
       'each step waits until all nodes serve requests, which a spare node never does',
       'remove --spares and the membership faults',
     );
   }
 }
 
-function refused(what: string, why: string, fix: string): Error {
+function versionError(what: string, why: string, fix: string): Error {
   return usageError({ code: 'GONG-E520', what, why, fix });
 }

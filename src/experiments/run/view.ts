@@ -1,14 +1,14 @@
 import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { onVictims } from '../../report/index.ts';
-import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+import { formatVictims } from '../../report/index.ts';
+import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 import type { RunStage } from './run.ts';
 import { describeBacklog, describeProgress } from './text.ts';
 
 const BAR_COLUMNS = 24;
 
-const STAGES: Readonly<Record<RunStage, string>> = {
+const STAGE_LABELS: Readonly<Record<RunStage, string>> = {
   up: 'starting the cluster',
   settle: 'waiting for the cluster to settle',
   run: 'starting the workload',
@@ -22,7 +22,7 @@ const STAGES: Readonly<Record<RunStage, string>> = {
 /** Shows the progress of a run to the user. */
 export interface RunView {
   /** Prints a permanent message. */
-  say(text: string): void;
+  print(text: string): void;
   progress(progress: RunProgress): void;
   stage(stage: RunStage): void;
   /** Stops drawing progress. Messages are still printed. A second call does nothing. */
@@ -41,10 +41,10 @@ export function makeRunView(
 
 function lineView(screen: Screen): RunView {
   return {
-    say: (text) => void screen.write(text),
+    print: (text) => void screen.write(text),
     progress: (progress) => void screen.write(describeProgress(progress)),
     stage: (stage) => {
-      if (stage === 'judge') screen.write(`${STAGES[stage]}\n`);
+      if (stage === 'judge') screen.write(`${STAGE_LABELS[stage]}\n`);
     },
     close: () => {},
   };
@@ -60,12 +60,12 @@ function blockView(screen: Screen): RunView {
   };
   return {
     progressIntervalNs: 1_000_000_000,
-    say: (text) => {
-      block.say(text);
+    print: (text) => {
+      block.print(text);
       if (lines.length > 0) draw(lines);
     },
     progress: (progress) => draw(progressLines(progress)),
-    stage: (stage) => draw([`  ${STAGES[stage]}`]),
+    stage: (stage) => draw([`  ${STAGE_LABELS[stage]}`]),
     close: () => {
       isOpen = false;
       lines = [];
@@ -82,7 +82,7 @@ export function progressLines(progress: RunProgress): readonly string[] {
   const faultText =
     fault === undefined
       ? 'no fault'
-      : `fault ${fault.kind}:${fault.shape}${onVictims(fault.victims)}`;
+      : `fault ${fault.kind}:${fault.shape}${formatVictims(fault.victims)}`;
   const leadership =
     leader === undefined && term === 0 ? '' : `leader ${leader ?? '?'}   term ${term}   `;
   // Latency percentiles need at least one successful operation.
@@ -91,13 +91,13 @@ export function progressLines(progress: RunProgress): readonly string[] {
       ? `p50 ${formatDuration(p50Ns)}   p99 ${formatDuration(p99Ns)}`
       : 'no successful operations';
   return [
-    `  ${bar(share, BAR_COLUMNS)}  ${whole(elapsedNs)} of ${whole(totalNs)} s${describeBacklog(progress)}`,
+    `  ${progressBar(share, BAR_COLUMNS)}  ${formatWholeSeconds(elapsedNs)} of ${formatWholeSeconds(totalNs)} s${describeBacklog(progress)}`,
     `  ${Math.round(okPerSecond)} ok/s   ${latency}`,
     `  ok ${counts.ok}   fail ${counts.fail}   info ${counts.info}`,
     `  ${leadership}${faultText}`,
   ];
 }
 
-function whole(ns: number): string {
+function formatWholeSeconds(ns: number): string {
   return String(Math.round(ns / 1e9));
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { readRunConfig, type RunFlags } from './options.ts';
-import { remarksOfRun } from './warnings.ts';
+import { listRunWarnings } from './warnings.ts';
 import { RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 
 test('a run with ordinary options produces no warnings', async () => {
-  expect(remarksOfRun(await readRunConfig({ ...RUN_FLAGS, nemesis: 'partition,kill' }))).toEqual(
+  expect(listRunWarnings(await readRunConfig({ ...RUN_FLAGS, nemesis: 'partition,kill' }))).toEqual(
     [],
   );
 });
@@ -17,7 +17,7 @@ test.each<[RegExp, Partial<RunFlags>]>([
   [/^--operation-timeout is shorter/, { operationTimeout: '999us' }],
   [/--max-disk/, { maxDisk: '7MiB' }],
   [/leader/, { set: ['raft.electionTimeout=150..300ms'] }],
-])('the warning %s is produced for %j', async (remark, change) => {
+])('the warning %s is produced for %j', async (warning, change) => {
   const config = await readRunConfig({ ...RUN_FLAGS, ...change });
-  expect(remarksOfRun(config)).toEqual([expect.stringMatching(remark)]);
+  expect(listRunWarnings(config)).toEqual([expect.stringMatching(warning)]);
 });

@@ -1,4 +1,4 @@
-import { isVersionStep, meetsMixedVersions } from '../../harness/faults/version-steps.ts';
+import { isVersionStep, hasFaultDuringMixedVersions } from '../../harness/faults/version-steps.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunConfig } from './options.ts';
 
@@ -9,9 +9,9 @@ const DURATION_NS_MIN = 100 * MILLISECOND;
 const OPERATION_TIMEOUT_NS_MIN = MILLISECOND;
 const MEBIBYTE = 1024 ** 2;
 /** Even a short run writes this much: logs, initial node data, history and final reads. */
-const LEAST_BYTES = 8 * MEBIBYTE;
+const RUN_BYTES_MIN = 8 * MEBIBYTE;
 
-type Asked = Pick<
+type WarningInput = Pick<
   RunConfig,
   | 'durationNs'
   | 'limits'
@@ -22,26 +22,26 @@ type Asked = Pick<
   | 'settings'
   | 'spares'
   | 'target'
-  | 'workloadRemark'
+  | 'workloadNote'
 >;
 
 /** Returns warnings about options that are valid but probably unintended. */
-export function remarksOfRun(asked: Asked): readonly string[] {
+export function listRunWarnings(config: WarningInput): readonly string[] {
   return [
-    ...(asked.workloadRemark === undefined ? [] : [asked.workloadRemark]),
-    ...(asked.target.remarks?.(asked.settings, asked.nodes) ?? []),
-    ...remarksOnClients(asked),
-    ...remarksOnTime(asked),
-    ...remarksOnVersions(asked),
-    ...(asked.maxDiskBytes !== undefined && asked.maxDiskBytes < LEAST_BYTES
+    ...(config.workloadNote === undefined ? [] : [config.workloadNote]),
+    ...(config.target.settingWarnings?.(config.settings, config.nodes) ?? []),
+    ...warnAboutClients(config),
+    ...warnAboutTiming(config),
+    ...warnAboutVersions(config),
+    ...(config.maxDiskBytes !== undefined && config.maxDiskBytes < RUN_BYTES_MIN
       ? [
-          `even a short run writes ${LEAST_BYTES / MEBIBYTE} MiB, so --max-disk will stop this run early`,
+          `even a short run writes ${RUN_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
         ]
       : []),
   ];
 }
 
-function remarksOnClients({ load, nodes, plan, spares }: Asked): readonly string[] {
+function warnAboutClients({ load, nodes, plan, spares }: WarningInput): readonly string[] {
   const { concurrency } = load;
   const all = nodes + spares;
   return [
@@ -57,14 +57,14 @@ function remarksOnClients({ load, nodes, plan, spares }: Asked): readonly string
   ];
 }
 
-function remarksOnVersions({ plan, nodes }: Asked): readonly string[] {
+function warnAboutVersions({ plan, nodes }: WarningInput): readonly string[] {
   const hasBoth = plan.some(isVersionStep) && !plan.every(isVersionStep);
-  return hasBoth && nodes > 1 && !meetsMixedVersions(plan)
+  return hasBoth && nodes > 1 && !hasFaultDuringMixedVersions(plan)
     ? ['no other fault occurs while versions are mixed; increase --duration to make room for one']
     : [];
 }
 
-function remarksOnTime({ durationNs, limits, load }: Asked): readonly string[] {
+function warnAboutTiming({ durationNs, limits, load }: WarningInput): readonly string[] {
   const due = ((load.ratePerSecond ?? Infinity) * durationNs) / SECOND;
   const { operationNs = Infinity } = limits;
   return [

@@ -5,8 +5,8 @@ import { UserError } from '../../lib/user-error.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { createSimDir } from '../../results/run-dir.ts';
-import { writeJson, writeWhole } from '../../results/whole-file.ts';
-import { cannotWrite } from '../../results/write-error.ts';
+import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
+import { writeError } from '../../results/write-error.ts';
 import {
   nodesOf,
   runScenario,
@@ -14,12 +14,12 @@ import {
   scenarioJson,
   type ScenarioOptions,
   type ScenarioResult,
-  planted,
+  plantDefect,
   shrink,
   type ShrinkOptions,
-  type Shrunk,
+  type ShrinkResult,
 } from '../../sim/search/index.ts';
-import { describeFailure, type ToldFailure } from '../../sim/search/text.ts';
+import { describeFailure, type FailureReport } from '../../sim/search/text.ts';
 import { Trace } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
 import { reproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
@@ -39,7 +39,7 @@ export async function reportFailure(
   context: SimContext,
   failure: SimFailure,
   source?: RunSource,
-): Promise<ToldFailure> {
+): Promise<FailureReport> {
   const { plan, output } = context;
   const files = await writeFailureFiles(context, failure).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
@@ -57,7 +57,7 @@ export async function reportFailure(
 async function writeFailureFiles(
   context: SimContext,
   failure: SimFailure,
-): Promise<Omit<ToldFailure, 'violation' | 'again'>> {
+): Promise<Omit<FailureReport, 'violation' | 'again'>> {
   const { plan } = context;
   const { resultsDir, defect } = plan;
   const { seed } = failure.scenario;
@@ -70,7 +70,7 @@ async function writeFailureFiles(
   const { scenario } = result ?? failure;
   if (result !== undefined) await writeJson(file, scenarioJson(scenario));
   // Only a second signal aborts this run, since its trace is the evidence.
-  const options = { ...planted(defect), yieldToEventLoop: makeYield() };
+  const options = { ...plantDefect(defect), yieldToEventLoop: makeYield() };
   const run = await runTraced(scenario, { file: trace, level: 'story' }, options);
   await writeHistory(history, run.history);
   if (result === undefined) return { directory, schedule, shrunk: undefined, trace, history };
@@ -81,7 +81,7 @@ async function writeFailureFiles(
 
 /** Writes a history for `gong check`. @throws UserError (`infrastructure`, GONG-E041) */
 export async function writeHistory(file: string, history: readonly HistoryEvent[]): Promise<void> {
-  await writeWhole(file, history.map(writeJsonlLine).join(''));
+  await writeAtomically(file, history.map(writeJsonlLine).join(''));
 }
 
 /** Returns undefined with `--no-shrink`, or if a signal arrives before the first result. */
@@ -89,7 +89,7 @@ export async function shrinkFailure(
   { plan, output, signal }: SimContext,
   { scenario, violation }: SimFailure,
   options: Pick<ShrinkOptions, 'defect' | 'budget'>,
-): Promise<Shrunk | undefined> {
+): Promise<ShrinkResult | undefined> {
   if (!plan.isShrunk || signal.aborted) return undefined;
   const shrinking = shrink(scenario, violation, {
     ...options,
@@ -111,7 +111,7 @@ export async function runTraced(
     // Truncate in place, because the file may be a symlink, a pipe or a device.
     writeFileSync(file, '');
   } catch (cause) {
-    throw cannotWrite(file, cause, 'pass a writable path');
+    throw writeError(file, cause, 'pass a writable path');
   }
   using writer = new LineWriter(file);
   let trace: Trace | undefined;

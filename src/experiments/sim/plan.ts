@@ -1,6 +1,6 @@
 import type { UserError } from '../../lib/user-error.ts';
-import { quoted } from '../../report/index.ts';
-import type { Constraints, HuntProgress, Scenario } from '../../sim/search/index.ts';
+import { shellQuote } from '../../report/index.ts';
+import type { Constraints, SearchProgress, Scenario } from '../../sim/search/index.ts';
 import type { TraceLevel } from '../../sim/trace/trace.ts';
 
 export type SimTask =
@@ -58,7 +58,7 @@ export interface SimOutput {
   readonly printNotice: (text: string) => void;
   /** Prints an error that does not end the command. */
   readonly printError: (error: UserError) => void;
-  readonly showProgress: (progress: HuntProgress, extent: SearchExtent) => void;
+  readonly showProgress: (progress: SearchProgress, extent: SearchExtent) => void;
   /** Shows a line that the next one replaces. `share` is the completed fraction, if known. */
   readonly showStatus: (line: string, share?: number) => void;
 }
@@ -80,9 +80,9 @@ export function reproduceCommand(
 ): string {
   const { simTimeNs, nodes, workload, driftsBeyondBound } = constraints;
   const args = ['npx gong sim'];
-  if ('schedule' in source) args.push('--schedule', quoted(source.schedule));
+  if ('schedule' in source) args.push('--schedule', shellQuote(source.schedule));
   else {
-    args.push('--seed', quoted(source.seed));
+    args.push('--seed', shellQuote(source.seed));
     if (simTimeNs !== undefined) args.push('--sim-time', formatExactDuration(simTimeNs));
     if (nodes !== undefined) args.push('--nodes', String(nodes));
     if (workload !== undefined) args.push('--workload', workload);

@@ -33,12 +33,12 @@ const RECOVERY_NS = 10 * SECOND;
  * @throws UserError (`usage`)
  */
 export function readSimSchedule(file: string): Scenario {
-  if (!isOfRun(file)) return readScenarioFile(file);
+  if (!isRunSchedule(file)) return readScenarioFile(file);
   const { faults, recordedNs = 0 } = readScheduleFile(file);
-  for (const fault of faults) refuseUnknown(fault);
+  for (const fault of faults) requireSimulatedFault(fault);
   const ends = faults.map(({ atNs, durationNs }) => atNs + durationNs + RECOVERY_NS);
   const simTimeNs = Math.max(recordedNs, ...ends);
-  const drawn = drawScenario(SEED, { nodes: nodesNamed(faults), simTimeNs });
+  const drawn = drawScenario(SEED, { nodes: inferClusterSize(faults), simTimeNs });
   return validateScenario(file, {
     ...drawn,
     faults: faults.map((fault, i) => ({
@@ -51,7 +51,7 @@ export function readSimSchedule(file: string): Scenario {
 }
 
 /** Returns whether the path exists and holds the faults of a `gong run`. */
-function isOfRun(file: string): boolean {
+function isRunSchedule(file: string): boolean {
   if (existsSync(path.join(file, 'manifest.json'))) return true;
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;
   const text = readTextFile(file);
@@ -67,7 +67,7 @@ function isOfRun(file: string): boolean {
 }
 
 /** Infers the cluster size from the highest node name (n1, n2, …) in the faults. */
-function nodesNamed(faults: readonly ScheduledFault[]): number {
+function inferClusterSize(faults: readonly ScheduledFault[]): number {
   const named = JSON.stringify(faults.map(({ victims, value }) => [victims, value]));
   const numbers = [...named.matchAll(/\bn(\d+)\b/g)].map(([, number]) => Number(number));
   return Math.max(NODES_MIN, ...numbers);
@@ -81,17 +81,17 @@ function pinned(
   if (victims === undefined) return {};
   const known = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
   const all = Array.from({ length: nodes }, (_, i) => nodeId(`n${i + 1}`));
-  const said = value ?? known?.valueOn?.(victims.map(nodeId), all, makeRandom(seed));
-  return said === undefined ? {} : { pinned: { victims, value: said } };
+  const resolvedValue = value ?? known?.valueOn?.(victims.map(nodeId), all, makeRandom(seed));
+  return resolvedValue === undefined ? {} : { pinned: { victims, value: resolvedValue } };
 }
 
 /** @throws UserError (`usage`, GONG-E196) if the simulator does not support the fault */
-function refuseUnknown({ place, kind, shape }: ScheduledFault): void {
+function requireSimulatedFault({ location, kind, shape }: ScheduledFault): void {
   const nemesis = nemeses.get(kind);
   if (nemesis !== undefined && SIM.capabilities.has(nemesis.requires)) return;
   throw usageError({
     code: 'GONG-E196',
-    what: `${place}: the simulator does not support the fault ${kind}:${shape}`,
+    what: `${location}: the simulator does not support the fault ${kind}:${shape}`,
     why: nemesis === undefined ? 'there is no such fault' : 'only gong run can inject this fault',
     fix: 'remove it from the file; gong nemeses marks the supported faults with "sim"',
   });

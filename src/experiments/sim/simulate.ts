@@ -1,11 +1,11 @@
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { neverCounted } from '../../sim/coverage/coverage.ts';
+import { findUncovered } from '../../sim/coverage/coverage.ts';
 import {
   drawScenario,
-  hunt,
-  huntDefect,
-  planted,
+  searchSeeds,
+  searchForDefect,
+  plantDefect,
   readCorpus,
   runCorpus,
   runScenario,
@@ -52,7 +52,7 @@ async function runSingle(context: SimContext, source: SingleRun): Promise<ExitCo
   const name = isSeed ? { seed: source.seed } : { schedule: source.file };
   const scenario = isSeed ? drawScenario(source.seed, plan.constraints) : source.scenario;
   const options = {
-    ...planted(plan.defect),
+    ...plantDefect(plan.defect),
     yieldToEventLoop: makeYield(signal),
     // The run continues after the last fault, so the share can exceed 1.
     onProgress: (ns: number) =>
@@ -68,9 +68,9 @@ async function runSingle(context: SimContext, source: SingleRun): Promise<ExitCo
     return EXIT.pass;
   }
   const { violation, verdict } = run;
-  output.printText(text.describeOne(name, scenario, run, plan.trace?.file));
+  output.printText(text.describeRun(name, scenario, run, plan.trace?.file));
   const report = violation && (await reportFailure(context, { scenario, violation }, name));
-  output.printJson(text.oneJson(name, run, report));
+  output.printJson(text.runJson(name, run, report));
   return worstExit([
     exitCodeFor(violation),
     (verdict?.undecided.length ?? 0) > 0 ? EXIT.unknown : EXIT.pass,
@@ -95,7 +95,7 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
     return exitCodeFor(violation);
   }
   const count = seeds.to - seeds.from + 1;
-  const result = await hunt({
+  const result = await searchSeeds({
     seeds: seedsOf(seeds),
     constraints,
     defect,
@@ -111,11 +111,11 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
       ),
   });
   const failure = result.firstFailure;
-  const zero = neverCounted(result.coverage, constraints.nodes);
+  const zero = findUncovered(result.coverage, constraints.nodes);
   const isLarge = result.ran >= COVERAGE_SEEDS;
-  output.printText(text.describeHunt(result, { zero, isLarge, corpus: corpus.ran }));
+  output.printText(text.describeSearch(result, { zero, isLarge, corpus: corpus.ran }));
   const report = failure && (await reportFailure(context, failure, { seed: failure.seed }));
-  output.printJson(text.huntJson(result, zero, report));
+  output.printJson(text.searchJson(result, zero, report));
   const isConclusive = failure !== undefined || (result.ran > 0 && !(isLarge && zero.length > 0));
   return worstExit([
     exitCodeFor(failure?.violation),
@@ -128,10 +128,10 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
 async function runDefectSearch(context: SimContext): Promise<ExitCode> {
   const { plan, output, signal } = context;
   const { constraints, threads, durationNs } = plan;
-  const rows: text.FoundDefect[] = [];
+  const rows: text.DefectRow[] = [];
   for (const defect of DEFECTS.values()) {
     if (signal.aborted) break;
-    const result = await huntDefect(defect.name, {
+    const result = await searchForDefect(defect.name, {
       constraints,
       threads,
       signal,

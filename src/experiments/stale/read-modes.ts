@@ -1,20 +1,20 @@
 import { randomInt } from 'node:crypto';
 import { meaningOfExit, readRunRecord, type RunRecord } from '../../report/index.ts';
 import { measuredRun } from '../../report/run-staleness.ts';
-import { lateness, share } from '../../report/text/stale-reads.ts';
+import { formatStaleness, formatStaleShare } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
-import { ON_SIGNAL } from '../compare/live.ts';
+import { INTERRUPT_MESSAGE } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
-import { oneOf } from '../run/flag-values.ts';
-import { summarizeRun } from '../outcome/count-run.ts';
-import { type CountedRun, decideOutcome, interruption } from '../outcome/outcome.ts';
+import { requireOneOf } from '../run/flag-values.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
+import { type CountedRun, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { printFailure, runError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunFlags } from '../run/options.ts';
@@ -59,19 +59,19 @@ export async function compareReadModes(
   perform: PerformRun = performRun,
 ): Promise<ExitCode> {
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
-  const modes = await modesOf(flags);
+  const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
   const runs: CountedRun[] = [];
   const programs = new Set<string>();
-  using signals = onSignals(ON_SIGNAL);
+  using signals = onSignals(INTERRUPT_MESSAGE);
   for (const [i, readMode] of modes.entries()) {
     if (signals.exit !== undefined) break;
     process.stderr.write(`\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
     const subject = `read mode ${readMode}`;
     let why: string | undefined;
     const { exit, directory } = await perform({
-      flags: flagsOfRun(flags, { readMode, seed }),
-      argv: argvOfRun(argv, readMode, seed),
+      flags: buildRunFlags(flags, { readMode, seed }),
+      argv: buildRunArgv(argv, readMode, seed),
       hooks: { isQuiet: true, signals },
     }).catch((error: unknown) => {
       // An error in a later run must not mask the violation of an earlier one.
@@ -83,18 +83,21 @@ export async function compareReadModes(
     if (flags.dryRun === true) continue;
     const record = directory === undefined ? undefined : await readRunRecord(directory);
     const staleness = record && (await measuredRun(record)).staleness;
-    results.push(resultOf({ readMode, exit, record, staleness }));
+    results.push(summarizeReadMode({ readMode, exit, record, staleness }));
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
   }
   if (flags.dryRun === true) return EXIT.pass;
-  const outcome = decideOutcome(runs, interruption(signals.exit));
-  const lines = [...tableOf(results), ...Array.from(programs, (program) => `tested ${program}`)];
+  const outcome = decideOutcome(runs, interruptionReasons(signals.exit));
+  const lines = [
+    ...formatReadModeTable(results),
+    ...Array.from(programs, (program) => `tested ${program}`),
+  ];
   process.stdout.write(
     flags.json === true
       ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
-      : coloured(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
+      : formatForTerminal(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
   );
   process.stderr.write(
     `\nexit ${outcome.exit} (${meaningOfExit(outcome.exit)})   all read modes\n`,
@@ -103,7 +106,7 @@ export async function compareReadModes(
 }
 
 /** @throws UserError (`usage`) for invalid run options, or if staleness cannot be measured */
-async function modesOf(flags: ReadModesFlags): Promise<readonly string[]> {
+async function selectReadModes(flags: ReadModesFlags): Promise<readonly string[]> {
   if (flags.threshold.length > 0) {
     throw usageError({
       code: 'GONG-E293',
@@ -112,7 +115,7 @@ async function modesOf(flags: ReadModesFlags): Promise<readonly string[]> {
       fix: "test one mode: gong run --read-mode MODE --threshold 'staleness(max) < 200ms'",
     });
   }
-  const { target, workload } = await readRunConfig(flagsOfRun(flags, { seed: '0' }));
+  const { target, workload } = await readRunConfig(buildRunFlags(flags, { seed: '0' }));
   if (!isMeasurable(workload)) {
     throw usageError({
       code: 'GONG-E290',
@@ -123,30 +126,30 @@ async function modesOf(flags: ReadModesFlags): Promise<readonly string[]> {
   }
   const named = flags.readModes.split(',').map((mode) => mode.trim());
   if (named.join() === 'all') return target.readModes;
-  for (const mode of named) oneOf('--read-modes', mode, ['all', ...target.readModes]);
+  for (const mode of named) requireOneOf('--read-modes', mode, ['all', ...target.readModes]);
   return [...new Set(named)];
 }
 
-function flagsOfRun(
+function buildRunFlags(
   flags: ReadModesFlags,
-  its: { readonly readMode?: string; readonly seed: string },
+  overrides: { readonly readMode?: string; readonly seed: string },
 ): RunFlags {
   const { json: _json, values: _values, readModes: _readModes, ...rest } = flags;
-  return { ...rest, ...its, stopOnViolation: false };
+  return { ...rest, ...overrides, stopOnViolation: false };
 }
 
 /** Returns the equivalent `gong run` command line, which the run's reports show. */
-function argvOfRun(argv: readonly string[], readMode: string, seed: string): readonly string[] {
-  const words = argv.filter(
-    (word, i) =>
-      !/^--(?:read-modes|seed)(?:=|$)/.test(word) &&
+function buildRunArgv(argv: readonly string[], readMode: string, seed: string): readonly string[] {
+  const args = argv.filter(
+    (arg, i) =>
+      !/^--(?:read-modes|seed)(?:=|$)/.test(arg) &&
       !/^--(?:read-modes|seed)$/.test(argv[i - 1] ?? '') &&
-      !['stale', '--json'].includes(word),
+      !['stale', '--json'].includes(arg),
   );
-  return ['run', ...words, '--read-mode', readMode, '--seed', seed];
+  return ['run', ...args, '--read-mode', readMode, '--seed', seed];
 }
 
-function resultOf(run: {
+function summarizeReadMode(run: {
   readonly readMode: string;
   readonly exit: ExitCode;
   readonly record: RunRecord | undefined;
@@ -157,11 +160,11 @@ function resultOf(run: {
   const [all] = staleness?.rows ?? [];
   const rows = (statistics?.rows ?? []).filter(({ f }) => f === 'read' || f === 'get');
   const latency = new LatencyHistogram();
-  let [ok, asked] = [0, 0];
-  for (const { outcome, histogram, latency: its } of rows) {
-    asked += its.count;
+  let [ok, attempted] = [0, 0];
+  for (const { outcome, histogram, latency: overrides } of rows) {
+    attempted += overrides.count;
     if (outcome !== 'ok') continue;
-    ok += its.count;
+    ok += overrides.count;
     latency.merge(LatencyHistogram.decode(histogram));
   }
   const { p50Ns, p99Ns } = latency.summary();
@@ -176,7 +179,7 @@ function resultOf(run: {
     staleMaxNs: all?.maxNs ?? null,
     readP50Ns: ok === 0 ? null : p50Ns,
     readP99Ns: ok === 0 ? null : p99Ns,
-    readOkRatio: asked === 0 ? null : ok / asked,
+    readOkRatio: attempted === 0 ? null : ok / attempted,
     okPerSecond: statistics?.okPerSecond ?? null,
     unavailableNs: statistics?.unavailability.durationNs ?? null,
   };
@@ -194,13 +197,15 @@ const HEADER = [
   'longest outage',
 ] as const;
 
-function tableOf(results: readonly ReadModeResult[]): readonly string[] {
+function formatReadModeTable(results: readonly ReadModeResult[]): readonly string[] {
   const rows = results.map((result) => {
     const { readMode, reads, corrupt, readOkRatio, okPerSecond, unavailableNs } = result;
-    const time = (ns: number | null): string => (ns === null ? '-' : lateness(ns));
+    const time = (ns: number | null): string => (ns === null ? '-' : formatStaleness(ns));
     return [
       readMode,
-      reads === 0 ? '-' : `${share(result)}${corrupt === 0 ? '' : `, ${corrupt} CORRUPT`}`,
+      reads === 0
+        ? '-'
+        : `${formatStaleShare(result)}${corrupt === 0 ? '' : `, ${corrupt} CORRUPT`}`,
       time(result.staleP99Ns),
       time(result.staleMaxNs),
       time(result.readP50Ns),

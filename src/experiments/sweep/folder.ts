@@ -7,10 +7,10 @@ import type { MeasuredRun } from '../compare/comparison-report.ts';
 import type { Dimension, Shard } from './matrix.ts';
 import { machineKind } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
-import { writeJson } from '../../results/whole-file.ts';
-import { cannotWrite } from '../../results/write-error.ts';
+import { writeJson } from '../../results/atomic-file.ts';
+import { writeError } from '../../results/write-error.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { Inputs } from './inputs.ts';
+import type { InputDigests } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 import { errorMessage } from '../../lib/text.ts';
 
@@ -37,16 +37,24 @@ export interface SweepDefinition {
   readonly shard: Shard | null;
   readonly machine: string;
   /** Absent if any stored run comes from a version of Gong that did not record its inputs. */
-  readonly inputs?: Inputs | undefined;
+  readonly inputs?: InputDigests | undefined;
 }
 
-export function definitionOf(plan: SweepPlan): SweepDefinition {
+export function defineSweep(plan: SweepPlan): SweepDefinition {
   const { sharedArgs, dimensions, repeat, seed, shard, metrics, inputs } = plan;
-  const its = { words: sharedArgs, dimensions, repeat, seed };
-  const id = createHash('sha256').update(JSON.stringify(its)).digest('hex').slice(0, 10);
+  const identity = { words: sharedArgs, dimensions, repeat, seed };
+  const id = createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = machineKind();
-  return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine, inputs };
+  return {
+    schema: SWEEP_SCHEMA,
+    id,
+    ...identity,
+    hasFaults,
+    shard: shard ?? null,
+    machine,
+    inputs,
+  };
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
@@ -61,14 +69,14 @@ export function sweepFolder(
  * Stores the results of a sweep. `cells/<number>.json` is written when a run ends, so a run without
  * that file never started or did not finish.
  */
-export class SweepCells {
+export class SweepStore {
   readonly root: string;
 
   constructor(root: string) {
     this.root = root;
   }
 
-  async begin(definition: SweepDefinition): Promise<void> {
+  async initialize(definition: SweepDefinition): Promise<void> {
     await makeDirectories(join(this.root, 'cells'));
     await writeJson(join(this.root, 'sweep.json'), definition);
   }
@@ -88,7 +96,7 @@ export class SweepCells {
     );
     await makeDirectories(parent);
     await rename(this.root, aside).catch((cause: unknown) => {
-      throw cannotWrite(aside, cause);
+      throw writeError(aside, cause);
     });
     return aside;
   }
@@ -105,7 +113,7 @@ export class SweepCells {
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
     const cells = new Map<number, MeasuredRun>();
     for (const number of numbers.toSorted((a, b) => a - b)) {
-      const run = parseCell(await readFile(this.#path(number), 'utf8').catch(() => ''));
+      const run = parseStoredRun(await readFile(this.#path(number), 'utf8').catch(() => ''));
       if (run === undefined) continue;
       const directory = run.directory === null ? null : join(this.root, run.directory);
       cells.set(number, { ...run, directory });
@@ -118,7 +126,7 @@ export class SweepCells {
   }
 }
 
-function parseCell(text: string): MeasuredRun | undefined {
+function parseStoredRun(text: string): MeasuredRun | undefined {
   try {
     const run: unknown = JSON.parse(text);
     return STORED_RUN.safeParse(run).success ? (run as MeasuredRun) : undefined;

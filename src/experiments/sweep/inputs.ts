@@ -10,17 +10,17 @@ import type { RunConfig } from '../run/options.ts';
 import { locateProgram } from '../run/tested-program.ts';
 
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
-export type Inputs = Readonly<Record<string, string>>;
+export type InputDigests = Readonly<Record<string, string>>;
 
 export interface PlannedRun {
   readonly config: RunConfig;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
 /** Scripts are searched for the names of further files, such as the modules that they import. */
 const SCRIPT = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
 /** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
-const STATIC = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
+const STATIC_FILE = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
 const FILES_MAX = 2000;
 /** These tools locate the program's files themselves, so Gong cannot hash those files. */
 const LAUNCHER =
@@ -30,11 +30,11 @@ const INTERPRETER =
   /^(?:node|bun|deno|tsx|python[\d.]*|ruby|perl|php|lua|java|env|(?:ba|da|z)?sh)$/;
 const SHELL_SCRIPT = /\.(?:ba)?sh$/i;
 /** This stored input name means that a change of the program may go unnoticed. */
-const UNSEEN = 'a program that Gong cannot locate';
+const UNLOCATED_PROGRAM = 'a program that Gong cannot locate';
 
 /** Returns whether the inputs cover the store's program, unlike with `npm start`. */
-export function coversProgram(inputs: Inputs): boolean {
-  return !(UNSEEN in inputs);
+export function coversProgram(inputs: InputDigests): boolean {
+  return !(UNLOCATED_PROGRAM in inputs);
 }
 
 /**
@@ -43,13 +43,14 @@ export function coversProgram(inputs: Inputs): boolean {
  *
  * @throws UserError (`infrastructure`) if the program is not installed
  */
-export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs> {
-  const named = runs.map(namedFiles);
+export async function digestInputs(runs: readonly PlannedRun[]): Promise<InputDigests> {
+  const named = runs.map(findNamedFiles);
   const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
     settings: digest(JSON.stringify(runs.map(({ config }) => config.settings))),
   };
-  if (named.some(({ hasProgram }) => !hasProgram)) inputs[UNSEEN] = digest(UNSEEN);
+  if (named.some(({ hasProgram }) => !hasProgram))
+    inputs[UNLOCATED_PROGRAM] = digest(UNLOCATED_PROGRAM);
   // Gong builds its images, and the node in them, from its own sources.
   if (runs.some(({ config }) => config.isInContainers)) {
     inputs['the revision of Gong'] = digest(String(await gongRevision()));
@@ -62,16 +63,16 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs>
     if (!isScript) continue;
     const launches =
       SHELL_SCRIPT.test(file) && LAUNCHER.test(content.toString().replaceAll(/^\s*#.*/gm, ''));
-    if (launches || files.size > FILES_MAX) inputs[UNSEEN] = digest(UNSEEN);
+    if (launches || files.size > FILES_MAX) inputs[UNLOCATED_PROGRAM] = digest(UNLOCATED_PROGRAM);
     if (files.size > FILES_MAX) continue;
-    for (const each of mentionedFiles(file, content.toString())) files.add(each);
+    for (const each of findMentionedFiles(file, content.toString())) files.add(each);
   }
   return inputs;
 }
 
 /** Returns the names of the inputs that differ. A file that only moved does not count. */
-export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
-  const missingFrom = (inputs: Inputs, others: Inputs): readonly string[] => {
+export function changedInputs(before: InputDigests, now: InputDigests): readonly string[] {
+  const missingFrom = (inputs: InputDigests, others: InputDigests): readonly string[] => {
     const moved = new Set(
       Object.entries(others).flatMap(([name, hash]) => (name in inputs ? [] : [hash])),
     );
@@ -82,15 +83,15 @@ export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function namedFiles({ config, words }: PlannedRun): {
+function findNamedFiles({ config, args: words }: PlannedRun): {
   readonly files: readonly string[];
   readonly hasProgram: boolean;
 } {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
-  const isAsked = isLocal && (config.isTargetFile || config.target.name === 'raft');
-  const launch = isAsked ? sampleLaunch(config) : undefined;
+  const samplesLaunch = isLocal && (config.isTargetFile || config.target.name === 'raft');
+  const launch = samplesLaunch ? sampleLaunch(config) : undefined;
   const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>
     texts.flatMap((text) => [text, ...tokens(text)]).map((name) => path.resolve(from, name));
@@ -98,12 +99,12 @@ function namedFiles({ config, words }: PlannedRun): {
   const isInterpreted = INTERPRETER.test(path.basename(command));
   const isIndirect =
     LAUNCHER.test([command, ...args].join(' ')) ||
-    (isInterpreted && ofLaunch.every((file) => STATIC.test(file) && !file.endsWith('.jar')));
+    (isInterpreted && ofLaunch.every((file) => STATIC_FILE.test(file) && !file.endsWith('.jar')));
   const programs = [launch && requireCommand(launch), installed].flatMap((file) => file ?? []);
   return {
     files: [...candidates(words, '.').filter(isInput), ...ofLaunch, ...programs],
     hasProgram:
-      config.endpoints === undefined && (!isAsked || (launch !== undefined && !isIndirect)),
+      config.endpoints === undefined && (!samplesLaunch || (launch !== undefined && !isIndirect)),
   };
 }
 
@@ -128,7 +129,7 @@ function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
   }
 }
 
-function mentionedFiles(script: string, text: string): readonly string[] {
+function findMentionedFiles(script: string, text: string): readonly string[] {
   const [folder, extension] = [path.dirname(script), path.extname(script)];
   const entries = new Set(['.', '..', ...readdirSync(folder)]);
   return [...new Set(tokens(text))]
@@ -146,7 +147,8 @@ function isInput(file: string): boolean {
   try {
     const entry = statSync(file, { throwIfNoEntry: false });
     return (
-      entry?.isFile() === true && (SCRIPT.test(file) || STATIC.test(file) || isExecutable(file))
+      entry?.isFile() === true &&
+      (SCRIPT.test(file) || STATIC_FILE.test(file) || isExecutable(file))
     );
   } catch {
     // The token is not a valid path.

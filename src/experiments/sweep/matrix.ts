@@ -9,7 +9,7 @@ export interface Dimension {
 }
 
 /** One planned run of a sweep. */
-export interface Cell {
+export interface SweepRun {
   /** Runs are numbered from 1 across all shards. */
   readonly number: number;
   /** The index of the combination, from 0. `choices` has one entry per dimension. */
@@ -19,7 +19,7 @@ export interface Cell {
   readonly repetition: number;
 }
 
-export interface Matrix {
+export interface SweepMatrix {
   readonly dimensions: readonly Dimension[];
   readonly repeat: number;
 }
@@ -30,7 +30,7 @@ export function dimensionOfSetting(name: string, values: readonly string[]): Dim
   return { name, choices: [...each].map((value) => variantOfSetting(name, value)) };
 }
 
-export function countCells({ dimensions, repeat }: Matrix): number {
+export function countSweepRuns({ dimensions, repeat }: SweepMatrix): number {
   return dimensions.reduce((count, { choices }) => count * choices.length, repeat);
 }
 
@@ -38,19 +38,21 @@ export function countCells({ dimensions, repeat }: Matrix): number {
  * Returns all runs in execution order: every combination once per repetition. Each repetition is
  * shuffled, so that a machine that slows down does not penalize one combination.
  */
-export function cellsOf(matrix: Matrix, seed: string): readonly Cell[] {
-  const combinations = combinationsOf(matrix.dimensions);
+export function planSweepRuns(matrix: SweepMatrix, seed: string): readonly SweepRun[] {
+  const combinations = listCombinations(matrix.dimensions);
   return Array.from({ length: matrix.repeat }, (_, i) => {
-    const cells = combinations.map((choices, combination) => {
+    const runs = combinations.map((choices, combination) => {
       const number = i * combinations.length + combination + 1;
       return { number, combination, choices, repetition: i + 1 };
     });
-    return makeRandom(seed).fork(`order ${i}`).shuffle(cells);
+    return makeRandom(seed).fork(`order ${i}`).shuffle(runs);
   }).flat();
 }
 
 /** Returns the Cartesian product of the choices. The last dimension changes fastest. */
-export function combinationsOf(dimensions: readonly Dimension[]): readonly (readonly Variant[])[] {
+export function listCombinations(
+  dimensions: readonly Dimension[],
+): readonly (readonly Variant[])[] {
   return dimensions.reduce<readonly (readonly Variant[])[]>(
     (all, { choices }) => all.flatMap((one) => choices.map((choice) => [...one, choice])),
     [[]],
@@ -72,6 +74,9 @@ export function parseShard(text: string): Shard | undefined {
  * Returns the runs of one shard. Runs are dealt out in their shuffled order, so that the runs with
  * one value do not all go to the same machine.
  */
-export function cellsInShard(cells: readonly Cell[], { index, count }: Shard): readonly Cell[] {
-  return cells.filter((_, position) => position % count === index - 1);
+export function selectShardRuns(
+  runs: readonly SweepRun[],
+  { index, count }: Shard,
+): readonly SweepRun[] {
+  return runs.filter((_, position) => position % count === index - 1);
 }

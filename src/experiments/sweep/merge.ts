@@ -3,13 +3,13 @@ import { dirname, join, resolve } from 'node:path';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { isRetried, type Reason } from '../outcome/outcome.ts';
-import { readDefinition, SweepCells, type SweepDefinition, sweepFolder } from './folder.ts';
+import { isRetried, type FailureReason } from '../outcome/outcome.ts';
+import { readDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
 import { changedInputs } from './inputs.ts';
-import { allCells, publishSweep } from './results.ts';
+import { countAllRuns, publishSweep } from './results.ts';
 import { readResults } from './resume.ts';
 
-type Cells = Map<number, MeasuredRun>;
+type RunsByNumber = Map<number, MeasuredRun>;
 
 export interface MergeFlags {
   readonly resultsDir: string;
@@ -24,7 +24,7 @@ export interface MergeFlags {
  * @returns the worst exit code of the runs; at least 75 if any run is missing
  * @throws UserError (`usage`) unless all directories are shards of the same sweep
  */
-export async function mergeVerb(
+export async function runMergeCommand(
   directories: readonly string[],
   flags: MergeFlags,
   argv: readonly string[],
@@ -35,31 +35,31 @@ export async function mergeVerb(
   const [first] = shards;
   if (first === undefined) throw new Error('the parser requires at least one directory');
   const definitions = shards.map(({ definition }) => definition);
-  refuseOthers(
+  requireSameSweep(
     definitions,
     shards.map(({ root }) => root),
   );
-  refuseUnequal(definitions, flags.force === true);
+  requireComparableShards(definitions, flags.force === true);
   const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
   const inputs = isVerified ? first.definition.inputs : undefined;
   const definition = { ...first.definition, shard: null, inputs };
   const root = sweepFolder(flags.resultsDir, definition);
-  const folder = new SweepCells(root);
-  const done: Cells = new Map();
+  const folder = new SweepStore(root);
+  const done: RunsByNumber = new Map();
   for (const shard of shards)
-    addCells(done, await readResults(new SweepCells(shard.root), shard.definition));
+    mergeRuns(done, await readResults(new SweepStore(shard.root), shard.definition));
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
   if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
-  await folder.begin(definition);
+  await folder.initialize(definition);
   for (const [number, run] of done) await folder.save(number, run);
-  const cells = allCells(definition);
+  const cells = countAllRuns(definition);
   return publishSweep(root, definition, {
     done,
     reused: [...done.values()],
     cells,
     argv,
     isJson: flags.json === true,
-    problems: done.size < cells ? [missingRuns(cells - done.size, cells)] : [],
+    problems: done.size < cells ? [missingRunsReason(cells - done.size, cells)] : [],
   });
 }
 
@@ -72,7 +72,7 @@ function findSweeps(directory: string): readonly string[] {
 }
 
 /** If a run has two results, the worse one counts, but a retry replaces an infrastructure error. */
-function addCells(done: Cells, cells: ReadonlyMap<number, MeasuredRun>): void {
+function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, MeasuredRun>): void {
   for (const [number, run] of cells) {
     const known = done.get(number);
     if (known === undefined || isRetried(known.exit)) done.set(number, run);
@@ -88,9 +88,9 @@ function addCells(done: Cells, cells: ReadonlyMap<number, MeasuredRun>): void {
  * directory are moved away: they must neither stand in for a missing shard nor be overwritten.
  */
 async function handleEarlierResults(
-  folder: SweepCells,
+  folder: SweepStore,
   definition: SweepDefinition,
-  done: Cells,
+  done: RunsByNumber,
 ): Promise<void> {
   const earlier = await folder.read();
   const before = await readDefinition(folder.root).catch(() => undefined);
@@ -100,21 +100,21 @@ async function handleEarlierResults(
     earlier.get(number)?.exit === done.get(number)?.exit;
   const isContinued =
     before !== undefined &&
-    differencesOf([before, definition]) === undefined &&
-    earlier.size < allCells(definition) &&
+    findShardMismatch([before, definition]) === undefined &&
+    earlier.size < countAllRuns(definition) &&
     numbers.every((number) => !done.has(number) || isSameRun(number));
-  if (isContinued) addCells(done, earlier);
+  if (isContinued) mergeRuns(done, earlier);
   else if (!numbers.every(isSameRun)) {
     process.stderr.write(`the earlier results were moved to ${await folder.setAside()}\n`);
   }
 }
 
-function missingRuns(missing: number, cells: number): Reason {
+function missingRunsReason(missing: number, cells: number): FailureReason {
   const text = `${missing} of ${cells} runs are missing: a shard was not given, or did not finish`;
   return { exit: EXIT.infrastructure, subject: null, text };
 }
 
-function refuseOthers(definitions: readonly SweepDefinition[], roots: readonly string[]): void {
+function requireSameSweep(definitions: readonly SweepDefinition[], roots: readonly string[]): void {
   const other = definitions.findIndex(({ id }) => id !== definitions[0]?.id);
   if (other < 0) return;
   throw usageError({
@@ -126,7 +126,7 @@ function refuseOthers(definitions: readonly SweepDefinition[], roots: readonly s
 }
 
 /** Returns why these shards are not comparable, or undefined if they are. */
-function differencesOf(definitions: readonly SweepDefinition[]): string | undefined {
+function findShardMismatch(definitions: readonly SweepDefinition[]): string | undefined {
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)
     return `the shards ran on different machine types: ${machines.join(' / ')}`;
@@ -139,8 +139,8 @@ function differencesOf(definitions: readonly SweepDefinition[]): string | undefi
     : `the shards tested different builds of the store: ${changed} differs`;
 }
 
-function refuseUnequal(definitions: readonly SweepDefinition[], isForced: boolean): void {
-  const why = differencesOf(definitions);
+function requireComparableShards(definitions: readonly SweepDefinition[], isForced: boolean): void {
+  const why = findShardMismatch(definitions);
   if (why === undefined) return;
   if (isForced) {
     process.stderr.write(`warning: merging although ${why}\n`);

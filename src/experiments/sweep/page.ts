@@ -1,8 +1,8 @@
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { dotsOf } from '../compare/dots.ts';
+import { renderDotPlot } from '../compare/dots.ts';
 import { renderPlotPage } from '../compare/page.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
-import { sentencesOf, type SweepResult } from './text.ts';
+import { describeSweepDetails, type SweepResult } from './text.ts';
 
 /** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
 export function sweepPage(
@@ -20,8 +20,8 @@ export function sweepPage(
         return value === null || value === undefined ? [] : [{ about, value }];
       }),
     }));
-    return dotsOf(metric, rows);
+    return renderDotPlot(metric, rows);
   });
   const title = `${combinations.length} combinations of settings`;
-  return renderPlotPage(title, outcome, sentencesOf(result), parts);
+  return renderPlotPage(title, outcome, describeSweepDetails(result), parts);
 }

@@ -1,22 +1,22 @@
-import { usualMetrics, type ComparedMetric } from '../compare/metrics.ts';
+import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
 import {
-  type Cell,
-  cellsInShard,
-  cellsOf,
-  combinationsOf,
-  countCells,
+  type SweepRun,
+  selectShardRuns,
+  planSweepRuns,
+  listCombinations,
+  countSweepRuns,
   type Dimension,
   dimensionOfSetting,
-  type Matrix,
+  type SweepMatrix,
   parseShard,
   type Shard,
 } from './matrix.ts';
-import { partSettings } from '../compare/variants.ts';
+import { groupSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { readVariant } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { integerFlag, splitSetting } from '../run/flag-values.ts';
-import { digestInputs, type Inputs } from './inputs.ts';
+import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
+import { digestInputs, type InputDigests } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
 import {
   buildSharedArgs,
@@ -26,12 +26,12 @@ import {
 } from '../compare/series.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
-const CELLS_MAX = 1000;
+const RUNS_MAX = 1000;
 /** The estimated time per run for starting the nodes and checking the history. */
-const AROUND_RUN_NS = 6 * SECOND;
+const RUN_OVERHEAD_NS = 6 * SECOND;
 
 /** The plan of a sweep. The same command line always yields the same plan. */
-export interface SweepPlan extends Matrix {
+export interface SweepPlan extends SweepMatrix {
   /** The arguments of `gong run` that all runs share. */
   readonly sharedArgs: readonly string[];
   /** The run options of each combination, by its index. */
@@ -39,52 +39,52 @@ export interface SweepPlan extends Matrix {
   readonly seed: string;
   readonly shard: Shard | undefined;
   /** The runs of this shard, in execution order. */
-  readonly cells: readonly Cell[];
+  readonly runs: readonly SweepRun[];
   readonly metrics: readonly ComparedMetric[];
   /** The estimated duration of one run. */
   readonly runNs: number;
-  readonly inputs: Inputs;
+  readonly inputs: InputDigests;
 }
 
 /** @throws UserError (`usage`) if the sweep or the run options of any combination are invalid */
 export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<SweepPlan> {
   const { flags } = request;
-  const repeat = integerFlag('--repeat', flags.repeat, { min: 1, max: 1000 });
+  const repeat = parseIntegerFlag('--repeat', flags.repeat, { min: 1, max: 1000 });
   const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
-  const { common, dimensions } = dimensionsOf(flags);
+  const { common, dimensions } = readDimensions(flags);
   const matrix = { dimensions, repeat };
-  const count = Math.ceil(countCells(matrix) / (shard?.count ?? 1));
+  const count = Math.ceil(countSweepRuns(matrix) / (shard?.count ?? 1));
   const sharedArgs = buildSharedArgs(request, common);
-  if (count > CELLS_MAX && flags.force !== true) {
+  if (count > RUNS_MAX && flags.force !== true) {
     const { config } = await createRunTemplate(request, sharedArgs);
-    throw tooMany(count, count * (config.durationNs + AROUND_RUN_NS));
+    throw tooManyRunsError(count, count * (config.durationNs + RUN_OVERHEAD_NS));
   }
   const templates: RunTemplate[] = [];
-  for (const choices of combinationsOf(dimensions)) {
+  for (const choices of listCombinations(dimensions)) {
     const args = [...sharedArgs, ...choices.flatMap((choice) => choice.words)];
     templates.push(await createRunTemplate(request, args));
   }
   const configs = templates.map(({ config }) => config);
-  const planned = templates.map(({ config, args }) => ({ config, words: args }));
+  const planned = templates.map(({ config, args }) => ({ config, args: args }));
   const runNs =
-    configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + AROUND_RUN_NS;
+    configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + RUN_OVERHEAD_NS;
   // A dry run needs no installed program.
   const inputs = await digestInputs(planned).catch((error: unknown) => {
     if (flags.dryRun === true) return {};
     throw error;
   });
   const seed = flags.seed ?? '1';
-  const all = cellsOf(matrix, seed);
-  const cells = shard === undefined ? all : cellsInShard(all, shard);
-  const metrics = usualMetrics(configs.some(({ plan }) => plan.length > 0));
-  return { ...matrix, sharedArgs, templates, seed, shard, cells, metrics, runNs, inputs };
+  const all = planSweepRuns(matrix, seed);
+  const runs = shard === undefined ? all : selectShardRuns(all, shard);
+  const metrics = defaultMetrics(configs.some(({ plan }) => plan.length > 0));
+  return { ...matrix, sharedArgs, templates, seed, shard, runs, metrics, runNs, inputs };
 }
 
-function dimensionsOf({ set, variant }: SweepFlags): {
+function readDimensions({ set, variant }: SweepFlags): {
   readonly common: readonly string[];
   readonly dimensions: readonly Dimension[];
 } {
-  const { common, varied } = partSettings(set);
+  const { common, varied } = groupSettings(set);
   const isVaried = (pair: string): boolean => pair.includes(',');
   const lists = common.filter(isVaried).map(splitSetting);
   const settings = [
@@ -122,13 +122,13 @@ function parseShardFlag(text: string): Shard {
   });
 }
 
-function tooMany(count: number, ns: number): Error {
+function tooManyRunsError(count: number, ns: number): Error {
   const days = ns / (86_400 * SECOND);
   const time = days >= 1 ? `${days.toFixed(1)} days` : formatDuration(ns);
   return usageError({
     code: 'GONG-E362',
     what: `this sweep has ${count} runs and would take ${time}`,
-    why: `a sweep runs every combination, and more than ${CELLS_MAX} runs are usually a mistake`,
+    why: `a sweep runs every combination, and more than ${RUNS_MAX} runs are usually a mistake`,
     fix: 'use fewer values, split the sweep with --shard 1/N, or pass --force',
   });
 }

@@ -1,39 +1,43 @@
 import { join } from 'node:path';
-import { type MeasuredRun, programsOf } from '../compare/comparison-report.ts';
-import { combinationsOf, countCells, type Dimension } from './matrix.ts';
-import { usualMetrics, type ComparedMetric } from '../compare/metrics.ts';
-import { combinationOf, reportSweep } from './sweep-report.ts';
-import { quoted } from '../../report/index.ts';
-import { writeJson, writeWhole } from '../../results/whole-file.ts';
-import { coloured } from '../../report/text/coloured.ts';
+import { type MeasuredRun, listPrograms } from '../compare/comparison-report.ts';
+import { listCombinations, countSweepRuns, type Dimension } from './matrix.ts';
+import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
+import { describeCombination, reportSweep } from './sweep-report.ts';
+import { shellQuote } from '../../report/index.ts';
+import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
+import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publish } from '../outcome/publish.ts';
-import { decideOutcome, type Reason } from '../outcome/outcome.ts';
+import { decideOutcome, type FailureReason } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './folder.ts';
 import { sweepPage } from './page.ts';
-import { sweepMarkdown, type SweepResult, sweepText } from './text.ts';
+import { formatSweepMarkdown, type SweepResult, formatSweepText } from './text.ts';
 import { stringify } from 'csv-stringify/sync';
 import { textCell } from '../../report/csv-cells.ts';
-import { runCells, runColumns } from '../compare/runs-csv.ts';
+import { runCsvFields, runColumns } from '../compare/runs-csv.ts';
 
-type Cells = ReadonlyMap<number, MeasuredRun>;
+type RunsByNumber = ReadonlyMap<number, MeasuredRun>;
 
 /** @param cells - the number of planned runs in this sweep or shard */
-export function resultOf(definition: SweepDefinition, done: Cells, cells: number): SweepResult {
+export function summarizeSweep(
+  definition: SweepDefinition,
+  done: RunsByNumber,
+  cells: number,
+): SweepResult {
   const { dimensions, repeat, hasFaults } = definition;
   const runs = [...done.values()];
-  const metrics = usualMetrics(hasFaults).filter(({ name }) =>
+  const metrics = defaultMetrics(hasFaults).filter(({ name }) =>
     // Omit metrics without values, such as leaderless time when no fault hits the leader.
     runs.some(({ values }) => typeof values[name] === 'number'),
   );
-  const planned = combinationsOf(dimensions).map(combinationOf);
+  const planned = listCombinations(dimensions).map(describeCombination);
   const combinations = reportSweep(planned, runs, metrics);
-  return { metrics, combinations, cells, done: done.size, repeat, programs: programsOf(runs) };
+  return { metrics, combinations, cells, done: done.size, repeat, programs: listPrograms(runs) };
 }
 
-export function allCells({ dimensions, repeat }: SweepDefinition): number {
-  return countCells({ dimensions, repeat });
+export function countAllRuns({ dimensions, repeat }: SweepDefinition): number {
+  return countSweepRuns({ dimensions, repeat });
 }
 
 /**
@@ -45,7 +49,7 @@ export async function publishSweep(
   root: string,
   definition: SweepDefinition,
   options: {
-    readonly done: Cells;
+    readonly done: RunsByNumber;
     /** The runs that an earlier command performed. */
     readonly reused: readonly MeasuredRun[];
     readonly warning?: string | undefined;
@@ -53,13 +57,13 @@ export async function publishSweep(
     /** The command line without `gong`. */
     readonly argv: readonly string[];
     readonly isJson: boolean;
-    readonly problems: readonly Reason[];
+    readonly problems: readonly FailureReason[];
   },
 ): Promise<ExitCode> {
   const { cells, argv, isJson, problems } = options;
   const notes = [describeAge(options.reused), options.warning].flatMap((note) => note ?? []);
   const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
-  const result = { ...resultOf(definition, done, cells), notes };
+  const result = { ...summarizeSweep(definition, done, cells), notes };
   const { metrics, combinations, programs } = result;
   const runs = [...done].map(([cell, { variant, pair, ...run }]) => ({
     cell,
@@ -83,21 +87,27 @@ export async function publishSweep(
     combinations,
     runs,
   };
-  const command = ['npx', 'gong', ...argv].map(quoted).join(' ');
+  const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
   const junit = outcomeJunit(outcome, {
     command: 'sweep',
     startedAt: runs[0]?.startedAt ?? undefined,
   });
   const text = isJson
     ? `${JSON.stringify(document)}\n`
-    : coloured(sweepText(result, outcome), process.stdout);
+    : formatForTerminal(formatSweepText(result, outcome), process.stdout);
   return publish(outcome, [
     async () => {
       await writeJson(join(root, 'result.json'), document);
-      await writeWhole(join(root, 'runs.csv'), cellsCsv(definition.dimensions, metrics, done));
-      await writeWhole(join(root, 'sweep.md'), sweepMarkdown(result, outcome, command));
-      await writeWhole(join(root, 'sweep.html'), sweepPage(result, outcome, [...done.values()]));
-      await writeWhole(join(root, 'junit.xml'), junit);
+      await writeAtomically(
+        join(root, 'runs.csv'),
+        formatSweepCsv(definition.dimensions, metrics, done),
+      );
+      await writeAtomically(join(root, 'sweep.md'), formatSweepMarkdown(result, outcome, command));
+      await writeAtomically(
+        join(root, 'sweep.html'),
+        sweepPage(result, outcome, [...done.values()]),
+      );
+      await writeAtomically(join(root, 'junit.xml'), junit);
       await appendToJobSummary(join(root, 'sweep.md'));
     },
     () => {
@@ -128,12 +138,12 @@ function describeAge(reused: readonly MeasuredRun[]): string | undefined {
 }
 
 /** Formats the `runs.csv` of a sweep: a row per run, and a column per dimension and metric. */
-function cellsCsv(
+function formatSweepCsv(
   dimensions: readonly Dimension[],
   metrics: readonly ComparedMetric[],
   cells: ReadonlyMap<number, MeasuredRun>,
 ): string {
-  const combinations = combinationsOf(dimensions);
+  const combinations = listCombinations(dimensions);
   const names = dimensions.map(({ name }) => textCell(name));
   const header = ['cell', ...names, 'repetition', ...runColumns(metrics)];
   const rows = [...cells].map(([number, run]) => [
@@ -144,7 +154,7 @@ function cellsCsv(
       return textCell(name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name);
     }),
     run.pair,
-    ...runCells(run, metrics),
+    ...runCsvFields(run, metrics),
   ]);
   return stringify([header, ...rows]);
 }

@@ -148,8 +148,8 @@ test('a sweep does not reuse passed runs if a launcher hides the program or swee
   writeFileSync(path.join(project.root, 'server/serve.sh'), 'cd app && npm start');
   await sweep(project, []);
   expect(await sweep(project, ['crash'])).toMatchObject({ exit: 6, runs: 2 });
-  const kept = await sweep(project, []);
-  expect(kept).toMatchObject({
+  const resumed = await sweep(project, []);
+  expect(resumed).toMatchObject({
     exit: 6,
     runs: 0,
     stdout: expect.stringContaining('cannot verify'),

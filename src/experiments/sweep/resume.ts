@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { cellsOf } from './matrix.ts';
-import { usualMetrics } from '../compare/metrics.ts';
-import { runDirectoriesIn } from '../compare/directories.ts';
+import { planSweepRuns } from './matrix.ts';
+import { defaultMetrics } from '../compare/metrics.ts';
+import { findRunDirectories } from '../compare/directories.ts';
 import { readMeasuredRun } from '../compare/measured-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { isRetried } from '../outcome/outcome.ts';
-import { readDefinition, type SweepCells, type SweepDefinition } from './folder.ts';
+import { readDefinition, type SweepStore, type SweepDefinition } from './folder.ts';
 import { changedInputs, coversProgram } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 
@@ -22,7 +22,7 @@ export interface Resumption {
 
 /** Decides which stored runs of a sweep still count. Changes nothing on disk. */
 export async function findResumption(
-  folder: SweepCells,
+  folder: SweepStore,
   { plan, definition }: { readonly plan: SweepPlan; readonly definition: SweepDefinition },
   isFresh: boolean,
 ): Promise<Resumption> {
@@ -45,7 +45,7 @@ export async function findResumption(
   // Earlier versions of Gong recorded no inputs. Their results must remain usable.
   const isLegacy = before !== undefined && before.inputs === undefined;
   const hasPassed = [...done.values()].every(({ exit }) => exit === EXIT.pass);
-  if (!isLegacy && hasPassed && done.size === plan.cells.length) {
+  if (!isLegacy && hasPassed && done.size === plan.runs.length) {
     return { ...none, outdated: 'Gong cannot verify that the store is unchanged' };
   }
   const warning =
@@ -58,18 +58,18 @@ export async function findResumption(
  * directory records a failure.
  */
 export async function readResults(
-  folder: SweepCells,
+  folder: SweepStore,
   definition: SweepDefinition,
 ): Promise<ReadonlyMap<number, MeasuredRun>> {
   const results = new Map(await folder.read());
-  const metrics = usualMetrics(definition.hasFaults);
-  for (const { number, combination: variant, repetition: pair } of cellsOf(
+  const metrics = defaultMetrics(definition.hasFaults);
+  for (const { number, combination: variant, repetition: pair } of planSweepRuns(
     definition,
     definition.seed,
   )) {
     const run = results.get(number);
     if (run !== undefined && !isRetried(run.exit)) continue;
-    for (const directory of await runDirectoriesIn(folder.runFolder(number))) {
+    for (const directory of await findRunDirectories(folder.runFolder(number))) {
       const found = await readMeasuredRun(directory, { variant, pair }, metrics);
       if (found.exit !== EXIT.pass && !isRetried(found.exit)) results.set(number, found);
     }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { usualMetrics } from '../compare/metrics.ts';
-import { combinationOf, reportSweep } from './sweep-report.ts';
-import { refusing } from '../compare/testing/compared.ts';
+import { defaultMetrics } from '../compare/metrics.ts';
+import { describeCombination, reportSweep } from './sweep-report.ts';
+import { withFailedOperations } from '../compare/testing/sample-comparison.ts';
 
 /** Builds a run with the three Pareto metrics, or a failed run if they are omitted. */
 function run(
@@ -29,7 +29,7 @@ test('a sweep marks the Pareto-optimal combinations, and never one with a violat
     settings: name,
     load: '',
   }));
-  const report = reportSweep(names, runs, usualMetrics(true));
+  const report = reportSweep(names, runs, defaultMetrics(true));
   expect(report.filter(({ isBest }) => isBest).map(({ name }) => name)).toEqual(['calm', 'quick']);
   expect(report.map(({ failed }) => failed)).toEqual([0, 0, 0, 0, 1]);
   expect(report[0]?.spreads).toContainEqual({ middle: 1400, min: 1300, max: 1500 });
@@ -40,22 +40,22 @@ test('combinations compete for the Pareto front only with others under the same 
   const variant = (name: string, ...words: readonly string[]) => ({ name, words });
   const combinations = [variant('calm', '--nemesis', 'none'), variant('slow', '--schedule=s.json')]
     .flatMap((load) => ['a=1', 'a=2'].map((set) => [variant(set, '--set', set), load]))
-    .map(combinationOf);
+    .map(describeCombination);
   expect(combinations[0]).toEqual({ name: 'a=1 calm', settings: 'a=1', load: 'calm' });
   const runs = [run(0, [0, 1, 1]), run(1, [0, 1, 2]), run(2, [0, 1, 9]), run(3, [0, 1, 8])];
-  const best = reportSweep(combinations, runs, usualMetrics(true)).filter(({ isBest }) => isBest);
+  const best = reportSweep(combinations, runs, defaultMetrics(true)).filter(({ isBest }) => isBest);
   expect(best.map(({ name }) => name)).toEqual(['a=1 calm', 'a=2 slow']);
 });
 
 test('a combination with a high error rate, an inconclusive run or a failed threshold is disqualified', () => {
   const runs = [
-    { ...run(0, [0, 9, 30]), ...refusing(0) },
-    { ...run(1, [0, 1, 3]), ...refusing(600) },
+    { ...run(0, [0, 9, 30]), ...withFailedOperations(0) },
+    { ...run(1, [0, 1, 3]), ...withFailedOperations(600) },
     { ...run(2, [0, 1, 3]), exit: 5 },
     { ...run(3, [0, 1, 3]), exit: 3 },
   ];
   const names = ['a', 'b', 'c', 'd'].map((name) => ({ name, settings: name, load: '' }));
-  const report = reportSweep(names, runs, usualMetrics(true));
+  const report = reportSweep(names, runs, defaultMetrics(true));
   expect(report.map(({ isBest, disqualified }) => isBest || disqualified)).toEqual([
     true,
     'its operations fail more often (60 % against 0 %)',

@@ -5,14 +5,14 @@ import {
   median,
   runsOfVariant,
 } from '../compare/comparison-report.ts';
-import { type Correctness, correctnessOf } from '../compare/correctness.ts';
+import { type Correctness, countViolations } from '../compare/correctness.ts';
 import { findDisqualification } from '../compare/disqualify.ts';
 import { sumOperations } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
 
 /** The distribution of one metric over the runs of a combination. */
-export interface Spread {
+export interface MetricSpread {
   /** The median, or the mean for counts, because most counts are 0. */
   readonly middle: number;
   readonly min: number;
@@ -32,7 +32,7 @@ export interface CombinationReport extends Combination {
   readonly correctness: Correctness;
   readonly failed: number;
   /** One entry per metric; null if the metric was not measured. */
-  readonly spreads: readonly (Spread | null)[];
+  readonly spreads: readonly (MetricSpread | null)[];
   readonly operations: OperationCounts | null;
   /** Why the combination cannot be Pareto-optimal; null if it can. */
   readonly disqualified: string | null;
@@ -41,11 +41,11 @@ export interface CombinationReport extends Combination {
 }
 
 /** Matches the options of `gong run` that change the load rather than the store's configuration. */
-const LOAD =
+const LOAD_OPTION =
   /^--(nemesis|nemesis-interval|schedule|rate|duration|concurrency|workload|key-ops|values|read-from)\b/;
 
-export function combinationOf(choices: readonly Variant[]): Combination {
-  const loads = choices.filter(({ words }) => words.some((word) => LOAD.test(word)));
+export function describeCombination(choices: readonly Variant[]): Combination {
+  const loads = choices.filter(({ words }) => words.some((arg) => LOAD_OPTION.test(arg)));
   const named = (some: readonly Variant[]): string => some.map(({ name }) => name).join(' ');
   const settings = choices.filter((choice) => !loads.includes(choice));
   return { name: named(choices), settings: named(settings), load: named(loads) };
@@ -59,22 +59,22 @@ export function reportSweep(
 ): readonly CombinationReport[] {
   const runsOf = combinations.map((_, variant) => runsOfVariant(runs, variant));
   const all = combinations.map((one, variant) => {
-    const its = runsOf[variant] ?? [];
+    const combinationRuns = runsOf[variant] ?? [];
     const rivals = runsOf.filter((_, i) => i !== variant && combinations[i]?.load === one.load);
     return {
       ...one,
-      correctness: correctnessOf(its, variant),
-      failed: its.filter((run) => !isMeasured(run)).length,
-      spreads: metrics.map((metric) => spreadOf(its, metric)),
-      operations: sumOperations(its),
-      disqualified: findDisqualification(its, rivals.filter(isSound)) ?? null,
+      correctness: countViolations(combinationRuns, variant),
+      failed: combinationRuns.filter((run) => !isMeasured(run)).length,
+      spreads: metrics.map((metric) => computeSpread(combinationRuns, metric)),
+      operations: sumOperations(combinationRuns),
+      disqualified: findDisqualification(combinationRuns, rivals.filter(hasNoViolation)) ?? null,
       isBest: false,
     };
   });
   const loads = new Set(all.map(({ load }) => load));
   const best = new Set(
     [...loads].flatMap((load) =>
-      bestOf(
+      findParetoOptimal(
         all.filter((one) => one.load === load),
         metrics,
       ),
@@ -84,35 +84,38 @@ export function reportSweep(
 }
 
 /** A store that drops acknowledged writes has few errors, so it is no reference for error rates. */
-function isSound(runs: readonly MeasuredRun[]): boolean {
+function hasNoViolation(runs: readonly MeasuredRun[]): boolean {
   return runs.every(({ kept }) => kept !== false);
 }
 
-function bestOf(
+function findParetoOptimal(
   all: readonly CombinationReport[],
   metrics: readonly ComparedMetric[],
 ): readonly CombinationReport[] {
   const measured = all.filter(({ correctness, failed }) => correctness.runs > failed);
   // A single combination is not called optimal.
   if (measured.length < 2) return [];
-  const places = weighedIn(metrics)
+  const metricIndexes = selectParetoMetrics(metrics)
     .map((metric) => metrics.indexOf(metric))
-    .filter((place) => measured.some(({ spreads }) => spreads[place] !== null));
-  return frontOf(
+    .filter((metricIndex) => measured.some(({ spreads }) => spreads[metricIndex] !== null));
+  return findParetoFront(
     measured.filter(({ disqualified }) => disqualified === null),
-    ({ spreads }) => places.map((place) => spreads[place]?.middle ?? null),
+    ({ spreads }) => metricIndexes.map((metricIndex) => spreads[metricIndex]?.middle ?? null),
   );
 }
 
 /** With faults, unnecessary elections trade off against failover time and tail latency. */
-const WEIGHED = ['elections', 'leaderless', 'p99'] as const;
+const PARETO_METRICS = ['elections', 'leaderless', 'p99'] as const;
 
 /** Returns the metrics that define the Pareto front. Lower is better in each. */
-export function weighedIn(metrics: readonly ComparedMetric[]): readonly ComparedMetric[] {
-  return metrics.filter(({ name }) => WEIGHED.some((one) => one === name));
+export function selectParetoMetrics(metrics: readonly ComparedMetric[]): readonly ComparedMetric[] {
+  return metrics.filter(({ name }) => PARETO_METRICS.some((one) => one === name));
 }
 
-function spreadOf(runs: readonly MeasuredRun[], { name, unit }: ComparedMetric): Spread | null {
+function computeSpread(
+  runs: readonly MeasuredRun[],
+  { name, unit }: ComparedMetric,
+): MetricSpread | null {
   const values = runs.flatMap((run) => run.values[name] ?? []);
   const sum = values.reduce((all, value) => all + value, 0);
   const middle = unit === 'count' && values.length > 0 ? sum / values.length : median(values);
@@ -124,20 +127,20 @@ function spreadOf(runs: readonly MeasuredRun[], { name, unit }: ComparedMetric):
  *
  * @param getCosts - lower is better in each cost. An item with a null cost is excluded
  */
-export function frontOf<T>(
+export function findParetoFront<T>(
   items: readonly T[],
-  figuresOf: (item: T) => readonly (number | null)[],
+  getCosts: (item: T) => readonly (number | null)[],
 ): readonly T[] {
   const known = items.flatMap((item) => {
-    const figures = figuresOf(item).filter((figure) => figure !== null);
-    return figures.length === figuresOf(item).length ? [{ item, figures }] : [];
+    const costs = getCosts(item).filter((figure) => figure !== null);
+    return costs.length === getCosts(item).length ? [{ item, figures: costs }] : [];
   });
   return known
-    .filter(({ figures }) => !known.some((other) => beats(other.figures, figures)))
+    .filter(({ figures: costs }) => !known.some((other) => dominates(other.figures, costs)))
     .map(({ item }) => item);
 }
 
-function beats(a: readonly number[], b: readonly number[]): boolean {
+function dominates(a: readonly number[], b: readonly number[]): boolean {
   const isNowhereWorse = a.every((figure, i) => figure <= (b[i] ?? Infinity));
   return isNowhereWorse && a.some((figure, i) => figure < (b[i] ?? -Infinity));
 }

@@ -4,17 +4,17 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { dimensionOfSetting } from './matrix.ts';
-import { SweepCells, type SweepDefinition } from './folder.ts';
+import { SweepStore, type SweepDefinition } from './folder.ts';
 import { runCaptured } from '../../dev/testing/captured.ts';
 
 const MATRIX = ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];
 
-let place = '';
-beforeAll(() => void (place = mkdtempSync(path.join(tmpdir(), 'gong-sweep-'))));
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+let resultsDir = '';
+beforeAll(() => void (resultsDir = mkdtempSync(path.join(tmpdir(), 'gong-sweep-'))));
+afterAll(() => rmSync(resultsDir, { recursive: true, force: true }));
 
 function gong(...args: readonly string[]) {
-  return runCaptured([...args, '--results-dir', place], () =>
+  return runCaptured([...args, '--results-dir', resultsDir], () =>
     Promise.reject(new Error('no run may start')),
   );
 }
@@ -38,9 +38,9 @@ test.each([
     ],
     '10000 runs and would take 1.3 days',
   ],
-])('gong sweep with %s fails with a usage error', async (_, args, said) => {
+])('gong sweep with %s fails with a usage error', async (_, args, expected) => {
   const { exit, stderr } = await gong('sweep', ...args);
-  expect(stderr).toContain(said);
+  expect(stderr).toContain(expected);
   expect(exit).toBe(64);
 });
 
@@ -63,13 +63,13 @@ const DEFINITION: SweepDefinition = {
 };
 
 /** Writes a shard directory that contains one finished run. */
-async function shard(name: string, cell: number, its: Partial<SweepDefinition> = {}) {
-  const root = path.join(place, name);
-  const cells = new SweepCells(root);
-  await cells.begin({ ...DEFINITION, ...its });
+async function shard(name: string, runNumber: number, overrides: Partial<SweepDefinition> = {}) {
+  const root = path.join(resultsDir, name);
+  const store = new SweepStore(root);
+  await store.initialize({ ...DEFINITION, ...overrides });
   const known = { pair: 1, seed: '1-1', directory: null, startedAt: null, exit: 0, kept: true };
-  const run: MeasuredRun = { variant: cell - 1, ...known, values: { p50: cell * 1e6 } };
-  await cells.save(cell, run);
+  const run: MeasuredRun = { variant: runNumber - 1, ...known, values: { p50: runNumber * 1e6 } };
+  await store.save(runNumber, run);
   return root;
 }
 
@@ -78,7 +78,7 @@ test('gong merge combines shards into one sweep and escapes spreadsheet formulas
   const { exit, stdout } = await gong('merge', ...shards);
   expect(stdout).toMatch(/a==1 +1 +- +1.00 ms/);
   expect(exit).toBe(0);
-  const csv = readFileSync(path.join(place, 'sweep/abc/runs.csv'), 'utf8').split('\n');
+  const csv = readFileSync(path.join(resultsDir, 'sweep/abc/runs.csv'), 'utf8').split('\n');
   expect(csv[1]).toMatch(/^1,'=1,1,1-1,/);
   expect(csv[2]).toMatch(/^2,2,1,1-1,/);
 });

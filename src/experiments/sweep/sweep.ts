@@ -2,17 +2,17 @@ import { existsSync } from 'node:fs';
 import { isMeasured, type MeasuredRun } from '../compare/comparison-report.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { printable } from '../../report/markdown.ts';
-import { ComparisonView } from '../compare/live.ts';
+import { sanitizeLine } from '../../report/markdown.ts';
+import { SeriesView } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { interruption } from '../outcome/outcome.ts';
+import { interruptionReasons } from '../outcome/outcome.ts';
 import type { RunFlags } from '../run/options.ts';
-import { definitionOf, SweepCells, type SweepDefinition, sweepFolder } from './folder.ts';
+import { defineSweep, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
 import { lockFolder } from '../run/lock.ts';
 import { planSweep, type SweepPlan } from './plan.ts';
-import { publishSweep, resultOf } from './results.ts';
+import { publishSweep, summarizeSweep } from './results.ts';
 import { findResumption } from './resume.ts';
-import { sweepTable } from './text.ts';
+import { formatSweepTable } from './text.ts';
 import { RunSeries, type SeriesRequest } from '../compare/series.ts';
 import { defined } from '../../lib/assert.ts';
 
@@ -30,28 +30,28 @@ export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'> {
  * does not stop the sweep. The same command line resumes an earlier sweep, unless the store or its
  * settings have changed. Returns the worst exit code of the runs.
  */
-export async function sweepVerb(request: SeriesRequest<SweepFlags>): Promise<ExitCode> {
+export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promise<ExitCode> {
   const { flags, argv } = request;
   const plan = await planSweep(request);
-  const definition = definitionOf(plan);
+  const definition = defineSweep(plan);
   const root = sweepFolder(flags.resultsDir, definition);
-  const folder = new SweepCells(root);
+  const folder = new SweepStore(root);
   const resumption = await findResumption(folder, { plan, definition }, flags.fresh === true);
   const { done, outdated, warning } = resumption;
-  const view = new ComparisonView(process.stderr, flags);
-  const { cells, runNs } = plan;
-  const missing = cells.length - done.size;
+  const view = new SeriesView(process.stderr, flags);
+  const { runs, runNs } = plan;
+  const missing = runs.length - done.size;
   const left = missing === 0 ? 'nothing left to run' : `about ${formatDuration(missing * runNs)}`;
   const known = done.size === 0 ? '' : `, ${done.size} already done`;
-  view.say(`gong sweep  ${cells.length} runs${known}: ${left}\n  ${root}\n`);
+  view.print(`gong sweep  ${runs.length} runs${known}: ${left}\n  ${root}\n`);
   if (outdated !== undefined)
-    view.say(`  the stored runs are not reused: ${printable(outdated)}\n`);
-  if (warning !== undefined) view.say(`  warning: ${warning}\n`);
+    view.print(`  the stored runs are not reused: ${sanitizeLine(outdated)}\n`);
+  if (warning !== undefined) view.print(`  warning: ${warning}\n`);
   if (flags.dryRun === true) return EXIT.pass;
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
   if (outdated !== undefined)
-    view.say(`  the stored runs were moved to ${await folder.setAside()}\n`);
-  await folder.begin(definition);
+    view.print(`  the stored runs were moved to ${await folder.setAside()}\n`);
+  await folder.initialize(definition);
   await using _lock = await lockFolder(root, 'this sweep');
   for (const [number, run] of done) await folder.save(number, run);
   const reused = [...done.values()];
@@ -61,25 +61,25 @@ export async function sweepVerb(request: SeriesRequest<SweepFlags>): Promise<Exi
     done,
     reused,
     warning,
-    cells: cells.length,
+    cells: runs.length,
     argv,
     isJson: flags.json === true,
-    problems: interruption(series.signals.exit),
+    problems: interruptionReasons(series.signals.exit),
   });
 }
 
 interface SweepState {
   readonly plan: SweepPlan;
   readonly definition: SweepDefinition;
-  readonly folder: SweepCells;
+  readonly folder: SweepStore;
   /** The finished runs by number. Each new run is added. */
   readonly done: Map<number, MeasuredRun>;
 }
 
 async function runRemaining(series: RunSeries, state: SweepState): Promise<void> {
   const { plan, definition, folder, done } = state;
-  const total = plan.cells.length;
-  const missing = plan.cells.filter(({ number }) => !done.has(number));
+  const total = plan.runs.length;
+  const missing = plan.runs.filter(({ number }) => !done.has(number));
   const beganMs = performance.now();
   let left = formatDuration(missing.length * plan.runNs);
   for (const [i, { number, combination, choices, repetition }] of missing.entries()) {
@@ -92,7 +92,7 @@ async function runRemaining(series: RunSeries, state: SweepState): Promise<void>
       seed: `${plan.seed}-${repetition}`,
       resultsDir: folder.runFolder(number),
       title: `${done.size + 1}/${total}, ${left} left  ${name}`,
-      table: sweepTable(resultOf(definition, done, total)),
+      table: formatSweepTable(summarizeSweep(definition, done, total)),
     });
     // An interrupted run is repeated when the sweep is resumed.
     if (!series.counts(run)) return;
@@ -102,6 +102,6 @@ async function runRemaining(series: RunSeries, state: SweepState): Promise<void>
     left = formatDuration(eachNs * (missing.length - i - 1));
     const rest = i + 1 < missing.length ? `; ${left} left` : '';
     const status = `${isMeasured(run) ? '' : 'FAILED: '}${meaningOfExit(run.exit)}`;
-    series.view.say(`${done.size}/${total}  ${name}  ${status}${rest}\n`);
+    series.view.print(`${done.size}/${total}  ${name}  ${status}${rest}\n`);
   }
 }

@@ -1,9 +1,9 @@
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
-import { showValue } from '../compare/answer.ts';
-import { showErrorRate } from '../compare/error-rate.ts';
+import { formatMetricValue } from '../compare/answer.ts';
+import { formatErrorRate } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
-import { type CombinationReport, type Spread, weighedIn } from './sweep-report.ts';
-import { fenced, plain, table } from '../../report/markdown.ts';
+import { type CombinationReport, type MetricSpread, selectParetoMetrics } from './sweep-report.ts';
+import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
 import { formatTable } from '../../report/text/table.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
@@ -20,60 +20,68 @@ export interface SweepResult {
   readonly notes?: readonly string[];
 }
 
-export function sweepText(result: SweepResult, outcome: SetOutcome): string {
-  return [...sweepTable(result), ...sentencesOf(result), outcomeText(outcome)].join('\n');
+export function formatSweepText(result: SweepResult, outcome: SetOutcome): string {
+  return [...formatSweepTable(result), ...describeSweepDetails(result), outcomeText(outcome)].join(
+    '\n',
+  );
 }
 
-export function sweepTable(result: SweepResult): readonly string[] {
-  return formatTable([headerOf(result), ...rowsOf(result)]);
+export function formatSweepTable(result: SweepResult): readonly string[] {
+  return formatTable([buildHeader(result), ...buildRows(result)]);
 }
 
-export function sweepMarkdown(result: SweepResult, outcome: SetOutcome, command: string): string {
+export function formatSweepMarkdown(
+  result: SweepResult,
+  outcome: SetOutcome,
+  command: string,
+): string {
   return [
     ...outcomeMarkdown(outcome),
-    ...table(headerOf(result), rowsOf(result)),
+    ...markdownTable(buildHeader(result), buildRows(result)),
     '',
-    ...sentencesOf(result).map((line) => `- ${plain(line)}`),
+    ...describeSweepDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
     '',
-    ...fenced([command], 'sh'),
+    ...codeBlock([command], 'sh'),
     '',
   ].join('\n');
 }
 
-function headerOf({ metrics }: SweepResult): readonly string[] {
+function buildHeader({ metrics }: SweepResult): readonly string[] {
   return ['', 'runs', 'errors', ...metrics.map(({ title }) => title)];
 }
 
-function rowsOf({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
+function buildRows({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
   return combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
     const { runs, violated } = correctness;
     const marks = [
       ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
       ...(failed === 0 ? [] : [`${failed} FAILED`]),
     ];
-    const cells = metrics.map((metric, i) => spreadText(metric, spreads[i] ?? null));
+    const cells = metrics.map((metric, i) => formatSpread(metric, spreads[i] ?? null));
     return [
       `${isBest ? '* ' : '  '}${name}`,
       [String(runs), ...marks].join(', '),
-      showErrorRate(operations),
+      formatErrorRate(operations),
       ...cells,
     ];
   });
 }
 
 /** Returns `1.42 s (1.10 s to 1.90 s)`. */
-function spreadText(metric: ComparedMetric, spread: Spread | null): string {
+function formatSpread(metric: ComparedMetric, spread: MetricSpread | null): string {
   if (spread === null) return '-';
   const { middle, min, max } = spread;
-  const shown = showValue(metric, middle);
-  return min === max ? shown : `${shown} (${showValue(metric, min)} to ${showValue(metric, max)})`;
+  const shown = formatMetricValue(metric, middle);
+  return min === max
+    ? shown
+    : `${shown} (${formatMetricValue(metric, min)} to ${formatMetricValue(metric, max)})`;
 }
 
 /** Returns the lines below the table: the Pareto front, disqualifications, errors and notes. */
-export function sentencesOf(result: SweepResult): readonly string[] {
+export function describeSweepDetails(result: SweepResult): readonly string[] {
   const { metrics, combinations, cells, done, repeat, programs, notes = [] } = result;
   const loads = [...new Set(combinations.map(({ load }) => load))];
-  const weighed = weighedIn(metrics).map(({ title }) => title);
+  const weighed = selectParetoMetrics(metrics).map(({ title }) => title);
   return [
     ...loads.flatMap((load) => {
       const best = combinations.filter((one) => one.isBest && one.load === load);

@@ -6,7 +6,7 @@ import { healEverything } from './final-heal.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 
-function scene() {
+function setUp() {
   const healed: string[] = [];
   const nemesis = (kind: string, requires: Nemesis['requires'], error?: Error): Nemesis => ({
     kind,
@@ -25,13 +25,13 @@ function scene() {
 }
 
 test('the final heal skips nemeses that the cluster does not support', async () => {
-  const { healed, nemesis, cluster } = scene();
+  const { healed, nemesis, cluster } = setUp();
   await healEverything(cluster, [nemesis('a', 'links'), nemesis('b', 'hooks')]);
   expect(healed).toEqual(['a']);
 });
 
 test('when a nemesis fails to heal, the others still heal and the errors are reported', async () => {
-  const { healed, nemesis, cluster } = scene();
+  const { healed, nemesis, cluster } = setUp();
   const healing = healEverything(cluster, [
     nemesis('a', 'links', new Error('the proxy is gone')),
     nemesis('b', 'processes'),
@@ -46,14 +46,14 @@ test('when a nemesis fails to heal, the others still heal and the errors are rep
 });
 
 test('a UserError thrown while healing is passed on unchanged', async () => {
-  const { nemesis, cluster } = scene();
-  const parts = {
+  const { nemesis, cluster } = setUp();
+  const fields = {
     kind: 'infrastructure',
     code: 'GONG-E999',
     what: 'x',
     why: 'y',
     fix: 'z',
   } as const;
-  const own = new UserError(parts);
+  const own = new UserError(fields);
   await expect(healEverything(cluster, [nemesis('a', 'links', own)])).rejects.toBe(own);
 });

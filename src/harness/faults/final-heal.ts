@@ -1,4 +1,4 @@
-import { type Cluster, isCapableOf } from '../../contracts/cluster.ts';
+import { type Cluster, hasCapability } from '../../contracts/cluster.ts';
 import type { Nemesis } from '../../contracts/nemesis.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -12,7 +12,7 @@ import { errorMessage } from '../../lib/text.ts';
 export async function healEverything(cluster: Cluster, nemeses: Iterable<Nemesis>): Promise<void> {
   const failed: { readonly kind: string; readonly error: unknown }[] = [];
   for (const nemesis of nemeses) {
-    if (!isCapableOf(cluster, nemesis.requires)) continue;
+    if (!hasCapability(cluster, nemesis.requires)) continue;
     try {
       await nemesis.healAll(cluster);
     } catch (error) {

@@ -4,10 +4,10 @@ import type {
   AdminRequest,
   Cluster,
   DiskFault,
-  DiskLook,
+  DiskObservation,
   HookCall,
 } from '../../contracts/cluster.ts';
-import type { SeenFault } from '../../contracts/machine.ts';
+import type { ObservedFault } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type {
   ClusterView,
@@ -20,12 +20,12 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { firstError } from '../../lib/first-error.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { ElectionEvidence, FaultRecord, LinkEvidence } from '../../contracts/fault-record.ts';
-import { hasShown } from '../gates/faults.ts';
+import { hasRequiredEvidence } from '../gates/faults.ts';
 import type { VictimOperationCounter } from './victim-operations.ts';
 import { LinkWatch } from './link-watch.ts';
 import type { ClusterObservations } from '../observer.ts';
-import { openPaths } from './open-paths.ts';
-import { requestsOf, type SteeringEvidence, SteeringWatch } from './steering-watch.ts';
+import { computeReachability } from './open-paths.ts';
+import { readAdminRequests, type AdminEvidence, AdminWatch } from './admin-watch.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** How long a partition lasts after the election, so that clients can catch a stale old leader. */
@@ -33,7 +33,7 @@ const BOTH_SIDES_SERVE_NS = 2 * SECOND;
 /** A scheduled fault that is injected late is shortened by at most this much to heal on time. */
 const LATE_NS_MAX = 100 * MILLISECOND;
 /** The interval between checks for evidence once a fault has reached its planned duration. */
-const LOOK_NS = 50 * MILLISECOND;
+const EVIDENCE_POLL_NS = 50 * MILLISECOND;
 /**
  * A fault that was extended for its evidence lasts this much longer. A replay, which is accurate to
  * 100 ms, then shows the same evidence.
@@ -76,7 +76,7 @@ export interface PlannedStep {
 }
 
 /** The victims of a fault, and the cluster state when they were chosen. */
-export interface Hit {
+export interface FaultTarget {
   readonly resolved: ResolvedFault;
   /** The highest term seen when the victims were chosen. */
   readonly termBefore: number;
@@ -91,27 +91,27 @@ export type InjectedProgress = Omit<
 >;
 
 /** The watchers that collect evidence while a fault is active. */
-interface Watches {
+interface EvidenceWatchers {
   readonly links: LinkWatch | undefined;
-  readonly steering: SteeringWatch | undefined;
+  readonly admin: AdminWatch | undefined;
 }
 
 /** The timeline and evidence of a fault. Times are in nanoseconds since the start of the run. */
-interface Seen {
-  readonly begunNs: number;
+interface FaultTimeline {
+  readonly requestedNs: number;
   readonly startedNs: number;
   readonly releasedNs: number;
   readonly healedNs: number;
   readonly election: ElectionEvidence | null;
   readonly links: LinkEvidence | undefined;
-  readonly steering: SteeringEvidence | undefined;
+  readonly admin: AdminEvidence | undefined;
 }
 
-export function hasOthers(nodes: readonly NodeId[], victims: readonly string[]): boolean {
+export function hasNonVictim(nodes: readonly NodeId[], victims: readonly string[]): boolean {
   return nodes.some((node) => !victims.includes(node));
 }
 
-export function nameOf({ fault, planned: { kind, shape } }: PlannedStep): {
+export function identifyFault({ fault, planned: { kind, shape } }: PlannedStep): {
   readonly fault: number;
   readonly kind: string;
   readonly shape: string;
@@ -123,29 +123,29 @@ export function nameOf({ fault, planned: { kind, shape } }: PlannedStep): {
 export class FaultInjection {
   readonly #ports: InjectionPorts;
   readonly #step: PlannedStep;
-  readonly #hit: Hit;
+  readonly #faultTarget: FaultTarget;
   readonly #onActive: { readonly begin: () => void; readonly end: () => void };
   readonly #pidsBefore: readonly (number | undefined)[];
   readonly #before: ClusterView;
-  #seen: Seen | undefined;
+  #seen: FaultTimeline | undefined;
   #hook: readonly HookCall[] | undefined;
   /** The injected fault, if it can report observations of its victims. */
-  #witness: SeenFault | undefined;
+  #witness: ObservedFault | undefined;
   /** All admin requests that the fault sent to the cluster, including those of its heal. */
   #requests: readonly AdminRequest[] | undefined;
-  #disks: readonly DiskLook[] | undefined;
+  #disks: readonly DiskObservation[] | undefined;
 
   /** @param onActive - notified when the fault takes effect and when its heal begins */
   constructor(
     ports: InjectionPorts,
     step: PlannedStep,
-    hit: Hit,
+    faultTarget: FaultTarget,
     onActive: { readonly begin: () => void; readonly end: () => void },
   ) {
     this.#onActive = onActive;
     this.#ports = ports;
     this.#step = step;
-    this.#hit = hit;
+    this.#faultTarget = faultTarget;
     this.#pidsBefore = this.#pids();
     this.#before = ports.observer.view();
   }
@@ -158,30 +158,30 @@ export class FaultInjection {
    */
   async run(signal: AbortSignal): Promise<boolean> {
     const { clock, cluster, observer, recordEvent, windows, phases } = this.#ports;
-    const { resolved, notBeforeNs = 0 } = this.#hit;
+    const { resolved, notBeforeNs = 0 } = this.#faultTarget;
     const { fault, planned, nemesis } = this.#step;
     const watch = await this.#watchLinks();
     await clock.sleep(Math.max(0, notBeforeNs - clock.now()), signal);
     if (signal.aborted) return false;
     await using healing = new AsyncDisposableStack();
     // Start timing before the injection, because a partition takes effect before it is confirmed.
-    const begunNs = clock.now();
-    phases?.began(fault, `${planned.kind}:${planned.shape}`, begunNs);
+    const requestedNs = clock.now();
+    phases?.began(fault, `${planned.kind}:${planned.shape}`, requestedNs);
     healing.defer(() => phases?.healed(fault, clock.now()));
-    const injected = await this.#explained('take effect', () =>
+    const injected = await this.#runStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock),
     );
-    if ('seen' in injected) this.#witness = injected as SeenFault;
+    if ('seen' in injected) this.#witness = injected as ObservedFault;
     healing.defer(async () => {
-      const calls = 'calls' in injected ? (injected as Hooked).calls : undefined;
-      const requests = requestsOf(injected);
-      const looks = 'looks' in injected ? (injected as DiskFault).looks : undefined;
+      const calls = 'calls' in injected ? (injected as ScriptFault).calls : undefined;
+      const requests = readAdminRequests(injected);
+      const observations = 'looks' in injected ? (injected as DiskFault).looks : undefined;
       try {
-        await this.#explained('heal', async () => injected[Symbol.asyncDispose]());
+        await this.#runStep('heal', async () => injected[Symbol.asyncDispose]());
       } finally {
         if (calls !== undefined) this.#hook = [...calls];
         if (requests !== undefined) this.#requests = [...requests];
-        if (looks !== undefined) this.#disks = [...looks];
+        if (observations !== undefined) this.#disks = [...observations];
       }
     });
     this.#onActive.begin();
@@ -190,20 +190,20 @@ export class FaultInjection {
     const fields = isRecord(value) ? value : { value };
     const start = { phase: 'start', fault, shape: planned.shape, victims, ...fields };
     const startedNs = recordEvent(planned.kind, start);
-    windows.open(fault, { victims, startedNs, ...this.#lookedFor() });
-    await this.#explained('take effect', async () => watch?.isInForce());
-    const steering = await this.#watchSteering(injected);
-    const election = await this.#hold({ begunNs, startedNs }, signal);
+    windows.open(fault, { victims, startedNs, ...this.#expectedEffects() });
+    await this.#runStep('take effect', async () => watch?.markActive());
+    const admin = await this.#watchAdminOperations(injected);
+    const election = await this.#hold({ requestedNs, startedNs }, signal);
     if (planned.resolved === undefined)
-      await this.#untilShown(startedNs, { links: watch, steering }, signal);
+      await this.#waitForEvidence(startedNs, { links: watch, admin }, signal);
     const releasedNs = clock.now();
-    const links = await this.#linksSeen(watch);
-    await this.#lookAtVictims();
-    if (steering !== undefined) await observer.refresh();
+    const links = await this.#readLinkEvidence(watch);
+    await this.#probeVictims();
+    if (admin !== undefined) await observer.refresh();
     const healedNs = clock.now();
     windows.close(fault, healedNs);
-    const seen = { begunNs, startedNs, releasedNs, healedNs, election, links };
-    this.#seen = { ...seen, steering: steering?.evidence() };
+    const seen = { requestedNs, startedNs, releasedNs, healedNs, election, links };
+    this.#seen = { ...seen, admin: admin?.evidence() };
     return true;
   }
 
@@ -212,11 +212,11 @@ export class FaultInjection {
     return this.#seen === undefined ? undefined : this.#record(this.#seen);
   }
 
-  #record(seen: Seen): InjectedProgress {
-    const { victims, leader, value } = this.#hit.resolved;
+  #record(seen: FaultTimeline): InjectedProgress {
+    const { victims, leader, value } = this.#faultTarget.resolved;
     const pidsAfter = this.#pids();
     return {
-      ...nameOf(this.#step),
+      ...identifyFault(this.#step),
       outcome: 'injected',
       victims,
       leader: leader ?? null,
@@ -225,12 +225,12 @@ export class FaultInjection {
       ...(this.#before.roles && { roles: this.#before.roles }),
       ...(this.#ports.answersAlone === true && { answersAlone: true }),
       value,
-      atNs: seen.begunNs - this.#ports.beganNs,
-      durationNs: seen.releasedNs - seen.begunNs,
-      injectionNs: seen.startedNs - seen.begunNs,
+      atNs: seen.requestedNs - this.#ports.beganNs,
+      durationNs: seen.releasedNs - seen.requestedNs,
+      injectionNs: seen.startedNs - seen.requestedNs,
       startedNs: seen.startedNs,
       healedNs: seen.healedNs,
-      required: requiredOf(this.#step).map(({ name }) => name),
+      required: requiredEvidence(this.#step).map(({ name }) => name),
       election: seen.election,
       processes: victims.map((node, i) => ({
         node,
@@ -239,7 +239,7 @@ export class FaultInjection {
       })),
       ...(seen.links === undefined ? {} : { links: seen.links }),
       ...(this.#hook === undefined ? {} : { hook: this.#hook }),
-      ...seen.steering,
+      ...seen.admin,
       ...(this.#requests === undefined ? {} : { requests: this.#requests }),
       ...(this.#disks === undefined ? {} : { disks: this.#disks }),
       ...(this.#witness === undefined ? {} : { seen: [...this.#witness.seen] }),
@@ -247,14 +247,14 @@ export class FaultInjection {
   }
 
   /** Returns the expected effects on operations: the remaining connectivity and added delay. */
-  #lookedFor() {
+  #expectedEffects() {
     const { nemesis, shape } = this.#step;
-    const { resolved } = this.#hit;
+    const { resolved } = this.#faultTarget;
     const isCut = shape.evidence.some(({ isOfCut }) => isOfCut === true);
     const links = isCut ? nemesis.links?.(resolved) : undefined;
     const { nodes } = this.#ports.cluster;
     return {
-      reaches: links === undefined ? undefined : openPaths(nodes, links),
+      reaches: links === undefined ? undefined : computeReachability(nodes, links),
       delayNs: shape.evidence
         .find(({ delayNs }) => delayNs !== undefined)
         ?.delayNs?.(resolved.value),
@@ -264,17 +264,17 @@ export class FaultInjection {
   /** Starts watching the links that the fault affects, if there are any. */
   async #watchLinks(): Promise<LinkWatch | undefined> {
     const control = this.#ports.cluster.links;
-    const links = this.#step.nemesis.links?.(this.#hit.resolved);
+    const links = this.#step.nemesis.links?.(this.#faultTarget.resolved);
     if (control === undefined || links === undefined) return undefined;
-    return this.#explained('take effect', () => LinkWatch.begin(control, links));
+    return this.#runStep('take effect', () => LinkWatch.begin(control, links));
   }
 
   /** Starts watching the membership or leader change that the fault requests, if there is one. */
-  async #watchSteering(injected: AsyncDisposable): Promise<SteeringWatch | undefined> {
-    const requests = requestsOf(injected);
+  async #watchAdminOperations(injected: AsyncDisposable): Promise<AdminWatch | undefined> {
+    const requests = readAdminRequests(injected);
     if (requests === undefined) return undefined;
-    const watch = new SteeringWatch(this.#ports.observer, requests, this.#before.voters);
-    await watch.isInForce();
+    const watch = new AdminWatch(this.#ports.observer, requests, this.#before.voters);
+    await watch.markActive();
     return watch;
   }
 
@@ -284,25 +284,28 @@ export class FaultInjection {
    * schedule.
    */
   async #hold(
-    { begunNs, startedNs }: { readonly begunNs: number; readonly startedNs: number },
+    { requestedNs, startedNs }: { readonly requestedNs: number; readonly startedNs: number },
     signal: AbortSignal,
   ): Promise<ElectionEvidence | null> {
     const { clock, observer, electionTimeoutNsMax } = this.#ports;
     const { planned } = this.#step;
-    const { termBefore, resolved } = this.#hit;
-    const query = { sinceNs: begunNs, termBefore, victims: resolved.victims };
+    const { termBefore, resolved } = this.#faultTarget;
+    const query = { sinceNs: requestedNs, termBefore, victims: resolved.victims };
     const election = (): ElectionEvidence | undefined => observer.election(query);
     if (planned.resolved !== undefined) {
       // Heal on time after a slightly late injection, but never shorten the fault by much.
-      const lateNs = Math.min(begunNs - (this.#hit.notBeforeNs ?? begunNs), LATE_NS_MAX);
-      const endNs = begunNs + planned.durationNs - lateNs;
+      const lateNs = Math.min(
+        requestedNs - (this.#faultTarget.notBeforeNs ?? requestedNs),
+        LATE_NS_MAX,
+      );
+      const endNs = requestedNs + planned.durationNs - lateNs;
       await clock.sleep(Math.max(0, endNs - clock.now()), signal);
-      await this.#untilDone(signal);
+      await this.#waitForLastStep(signal);
       return election() ?? null;
     }
     await clock.sleep(planned.durationNs, signal);
-    await this.#untilDone(signal);
-    const required = requiredOf(this.#step);
+    await this.#waitForLastStep(signal);
+    const required = requiredEvidence(this.#step);
     if (!required.some(({ isElection }) => isElection === true)) return election() ?? null;
     const leftNs = startedNs + ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax - clock.now();
     await observer.until(() => election() !== undefined, leftNs, signal);
@@ -315,7 +318,7 @@ export class FaultInjection {
   }
 
   /** Waits for the last step of a multi-step fault. */
-  async #untilDone(signal: AbortSignal): Promise<void> {
+  async #waitForLastStep(signal: AbortSignal): Promise<void> {
     const done = this.#witness?.done;
     if (done === undefined || signal.aborted) return;
     const aborted = Promise.withResolvers<void>();
@@ -330,53 +333,61 @@ export class FaultInjection {
    * a busy machine, a short fault could end before any request reaches its victims, which would
    * fail the run at random.
    */
-  async #untilShown(startedNs: number, watches: Watches, signal: AbortSignal): Promise<void> {
+  async #waitForEvidence(
+    startedNs: number,
+    watches: EvidenceWatchers,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock, electionTimeoutNsMax } = this.#ports;
     const deadlineNs = startedNs + ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
-    for (let looks = 0; !signal.aborted && clock.now() < deadlineNs; looks++) {
-      if (await this.#hasShown(startedNs, watches)) {
-        if (looks > 0) await clock.sleep(MARGIN_NS, signal);
+    for (let observations = 0; !signal.aborted && clock.now() < deadlineNs; observations++) {
+      if (await this.#hasEvidence(startedNs, watches)) {
+        if (observations > 0) await clock.sleep(MARGIN_NS, signal);
         return;
       }
-      await clock.sleep(Math.min(LOOK_NS, Math.max(0, deadlineNs - clock.now())), signal);
+      await clock.sleep(Math.min(EVIDENCE_POLL_NS, Math.max(0, deadlineNs - clock.now())), signal);
     }
   }
 
-  async #hasShown(startedNs: number, watches: Watches): Promise<boolean> {
+  async #hasEvidence(startedNs: number, watches: EvidenceWatchers): Promise<boolean> {
     const { clock, windows } = this.#ports;
     const { fault } = this.#step;
-    const links = await this.#linksSeen(watches.links);
-    const steering = watches.steering?.evidence();
-    await this.#lookAtVictims();
+    const links = await this.#readLinkEvidence(watches.links);
+    const admin = watches.admin?.evidence();
+    await this.#probeVictims();
     const nowNs = clock.now();
-    const { victims: victimOperations, others, asked } = windows.soFar(fault, nowNs);
-    const seen = { begunNs: startedNs, startedNs, releasedNs: nowNs, healedNs: nowNs };
-    const shown = this.#record({ ...seen, election: null, links, steering });
-    const record = { ...shown, victimOperations, asked };
-    return hasShown(
-      hasOthers(this.#before.voters, record.victims)
+    const {
+      victims: victimOperations,
+      others,
+      contactedNodes,
+    } = windows.interimCounts(fault, nowNs);
+    const seen = { requestedNs: startedNs, startedNs, releasedNs: nowNs, healedNs: nowNs };
+    const shown = this.#record({ ...seen, election: null, links, admin });
+    const record = { ...shown, victimOperations, asked: contactedNodes };
+    return hasRequiredEvidence(
+      hasNonVictim(this.#before.voters, record.victims)
         ? { ...record, otherOperations: others }
         : record,
-      requiredOf(this.#step),
+      requiredEvidence(this.#step),
     );
   }
 
-  async #lookAtVictims(): Promise<void> {
-    await this.#explained('show an effect on its victims', async () => this.#witness?.look?.());
+  async #probeVictims(): Promise<void> {
+    await this.#runStep('show an effect on its victims', async () => this.#witness?.probe?.());
   }
 
-  #linksSeen(watch: LinkWatch | undefined): Promise<LinkEvidence | undefined> {
-    const { victims } = this.#hit.resolved;
-    return this.#explained('show an effect on the links', async () => watch?.evidence(victims));
+  #readLinkEvidence(watch: LinkWatch | undefined): Promise<LinkEvidence | undefined> {
+    const { victims } = this.#faultTarget.resolved;
+    return this.#runStep('show an effect on the links', async () => watch?.evidence(victims));
   }
 
   #pids(): (number | undefined)[] {
     const { processes } = this.#ports.cluster;
-    return this.#hit.resolved.victims.map((node: NodeId) => processes?.pid(node));
+    return this.#faultTarget.resolved.victims.map((node: NodeId) => processes?.pid(node));
   }
 
   /** Runs a step of the fault, and wraps any error other than a `UserError` as GONG-E034. */
-  async #explained<T>(
+  async #runStep<T>(
     what: 'take effect' | 'show an effect on the links' | 'show an effect on its victims' | 'heal',
     act: () => Promise<T>,
   ): Promise<T> {
@@ -385,7 +396,7 @@ export class FaultInjection {
     } catch (error) {
       const cause = firstError(error);
       if (cause instanceof UserError) throw cause;
-      const { fault, kind, shape } = nameOf(this.#step);
+      const { fault, kind, shape } = identifyFault(this.#step);
       throw new UserError({
         kind: 'infrastructure',
         code: 'GONG-E034',
@@ -399,7 +410,7 @@ export class FaultInjection {
 }
 
 /** A fault that runs a script and reports the script's calls and output. */
-interface Hooked {
+interface ScriptFault {
   readonly calls: readonly HookCall[];
 }
 
@@ -407,7 +418,7 @@ interface Hooked {
  * Returns the evidence that a fault must show. A scheduled fault hits the nodes that it names,
  * whichever one leads, so it need not cause an election.
  */
-function requiredOf({ planned, shape }: PlannedStep): NemesisShape['evidence'] {
+function requiredEvidence({ planned, shape }: PlannedStep): NemesisShape['evidence'] {
   return planned.resolved === undefined
     ? shape.evidence
     : shape.evidence.filter(({ isElection }) => isElection !== true);

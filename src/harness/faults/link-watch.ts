@@ -2,7 +2,7 @@ import type { LinkControl, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import type { LinkEvidence } from '../../contracts/fault-record.ts';
 
-type Figure = keyof LinkTraffic;
+type TrafficCounter = keyof LinkTraffic;
 
 /** Reads the traffic counters of the links that a fault acts on, as evidence that it works. */
 export class LinkWatch {
@@ -11,7 +11,7 @@ export class LinkWatch {
   /** The counters before the fault. All traffic held, delayed or reset since then is evidence. */
   readonly #before: readonly LinkTraffic[];
   /** The counters when the fault took effect. Bytes that the kernel had by then are not a leak. */
-  #inForce: readonly LinkTraffic[] = [];
+  #atActivation: readonly LinkTraffic[] = [];
 
   private constructor(
     control: LinkControl,
@@ -29,19 +29,19 @@ export class LinkWatch {
   }
 
   /** Takes the second reading. Must be called when the fault has taken effect. */
-  async isInForce(): Promise<void> {
-    this.#inForce = await read(this.#control, this.#links);
+  async markActive(): Promise<void> {
+    this.#atActivation = await read(this.#control, this.#links);
   }
 
   /** Returns the traffic since the earlier readings. Must be called before the heal. */
   async evidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
     const after = await read(this.#control, this.#links);
-    const since = (earlier: readonly LinkTraffic[], figure: Figure) => (i: number) =>
-      (after[i]?.[figure] ?? 0) - (earlier[i]?.[figure] ?? 0);
-    const forwarded = since(this.#inForce, 'forwardedBytes');
+    const since = (earlier: readonly LinkTraffic[], counter: TrafficCounter) => (i: number) =>
+      (after[i]?.[counter] ?? 0) - (earlier[i]?.[counter] ?? 0);
+    const forwarded = since(this.#atActivation, 'forwardedBytes');
     const held = since(this.#before, 'heldBytes');
-    const total = (of: (i: number) => number, isAsked: (link: Link) => boolean = () => true) =>
-      this.#links.reduce((sum, link, i) => (isAsked(link) ? sum + of(i) : sum), 0);
+    const total = (of: (i: number) => number, isIncluded: (link: Link) => boolean = () => true) =>
+      this.#links.reduce((sum, link, i) => (isIncluded(link) ? sum + of(i) : sum), 0);
     return {
       links: this.#links.length,
       forwardedBytes: total(forwarded),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Link, nodeId } from '../../contracts/names.ts';
-import { openPaths } from './open-paths.ts';
+import { computeReachability } from './open-paths.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId);
 const links = (...names: string[]): Link[] =>
@@ -11,12 +11,12 @@ const links = (...names: string[]): Link[] =>
 const both = (a: string, b: string): string[] => [`${a}>${b}`, `${b}>${a}`];
 
 test('without a cut every node reaches every other', () => {
-  const reaches = openPaths(nodes, []);
+  const reaches = computeReachability(nodes, []);
   expect(nodes.every((from) => nodes.every((to) => reaches(from, to)))).toBe(true);
 });
 
 test('a node whose links are all cut reaches only itself', () => {
-  const reaches = openPaths(
+  const reaches = computeReachability(
     nodes,
     links(...nodes.slice(1).flatMap((other) => both(nodes[0] ?? '', other))),
   );
@@ -26,13 +26,13 @@ test('a node whose links are all cut reaches only itself', () => {
 
 test('two halves reach each other through a bridge node', () => {
   const halves = ['n1', 'n2'].flatMap((a) => ['n4', 'n5'].flatMap((b) => both(a, b)));
-  expect(openPaths(nodes, links(...halves))('n1', 'n5')).toBe(true);
+  expect(computeReachability(nodes, links(...halves))('n1', 'n5')).toBe(true);
   const bridge = ['n1', 'n2', 'n4', 'n5'].flatMap((node) => both('n3', node));
-  expect(openPaths(nodes, links(...halves, ...bridge))('n1', 'n5')).toBe(false);
+  expect(computeReachability(nodes, links(...halves, ...bridge))('n1', 'n5')).toBe(false);
 });
 
 test('two nodes stay connected when only one direction between them is cut', () => {
   const others = ['n3', 'n4', 'n5'].flatMap((other) => both('n1', other));
-  expect(openPaths(nodes, links(...others, 'n1>n2'))('n1', 'n5')).toBe(true);
-  expect(openPaths(nodes, links(...others, ...both('n1', 'n2')))('n1', 'n5')).toBe(false);
+  expect(computeReachability(nodes, links(...others, 'n1>n2'))('n1', 'n5')).toBe(true);
+  expect(computeReachability(nodes, links(...others, ...both('n1', 'n2')))('n1', 'n5')).toBe(false);
 });

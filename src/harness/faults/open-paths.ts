@@ -8,7 +8,7 @@ export type Reaches = (from: string, to: string) => boolean;
  * carries data both ways, so two nodes count as connected while either direction works. Nodes that
  * count as separated therefore cannot exchange messages, however a store uses its links.
  */
-export function openPaths(nodes: readonly NodeId[], cut: readonly Link[]): Reaches {
+export function computeReachability(nodes: readonly NodeId[], cut: readonly Link[]): Reaches {
   const isCut = new Set(cut.map(({ from, to }) => `${from} ${to}`));
   const groupOf = new Map<string, number>();
   for (const [group, first] of nodes.entries()) {

@@ -8,7 +8,7 @@ import type { UserError } from '../../lib/user-error.ts';
 import { FIRST_FAULT_NS, planFaults, type PlanRequest, RECOVERY_NS } from './plan.ts';
 
 const request: PlanRequest = {
-  words: 'partition,kill',
+  specs: 'partition,kill',
   nemeses,
   capabilities: new Set([...nemeses.values()].map(({ requires }) => requires)),
   nodes: 5,
@@ -23,31 +23,31 @@ function shapeOf({ kind, shape }: Pick<PlannedFault, 'kind' | 'shape'>) {
   return defined(found, `${kind}:${shape} is known`);
 }
 
-const allWords = [...nemeses.values()]
+const allSpecs = [...nemeses.values()]
   .filter(({ shapes }) => shapes.length > 0)
   .flatMap(({ kind, shapes }) => [kind, ...shapes.map(({ shape }) => `${kind}:${shape}`)]);
 
 const requests = fc
   .record({
-    words: fc.uniqueArray(fc.constantFrom(...allWords), { minLength: 1, maxLength: 4 }),
+    specs: fc.uniqueArray(fc.constantFrom(...allSpecs), { minLength: 1, maxLength: 4 }),
     seed: fc.string(),
     nodes: fc.integer({ min: 4, max: 7 }),
     spares: fc.integer({ min: 2, max: 4 }),
     durationNs: fc.integer({ min: 25, max: 120 }).map((seconds) => seconds * SECOND),
     intervalNs: fc.integer({ min: 2_000, max: 5_500 }).map((ms) => ms * MILLISECOND),
   })
-  .map((drawn) => ({ ...request, ...drawn, words: drawn.words.join(',') }));
+  .map((drawn) => ({ ...request, ...drawn, specs: drawn.specs.join(',') }));
 
 test('a fault plan contains every entry of --nemesis at least once, and no other faults', () => {
   fc.assert(
     fc.property(requests, (some) => {
       const plan = planFaults(some);
-      const matches = (word: string, { kind, shape }: PlannedFault): boolean =>
-        word === kind || word === `${kind}:${shape}`;
-      const words = some.words.split(',');
-      expect(words.filter((word) => !plan.some((fault) => matches(word, fault)))).toEqual([]);
-      expect(plan.filter((fault) => !words.some((word) => matches(word, fault)))).toEqual([]);
-      expect(new Set(plan.map(({ word }) => word))).toEqual(new Set(words));
+      const matches = (spec: string, { kind, shape }: PlannedFault): boolean =>
+        spec === kind || spec === `${kind}:${shape}`;
+      const specs = some.specs.split(',');
+      expect(specs.filter((spec) => !plan.some((fault) => matches(spec, fault)))).toEqual([]);
+      expect(plan.filter((fault) => !specs.some((spec) => matches(spec, fault)))).toEqual([]);
+      expect(new Set(plan.map(({ word: spec }) => spec))).toEqual(new Set(specs));
       expect(plan.filter((fault) => !matches(fault.word ?? '', fault))).toEqual([]);
     }),
   );
@@ -57,8 +57,8 @@ test('a fault plan hits the leader at least once if --nemesis allows it', () => 
   fc.assert(
     fc.property(requests, (some) => {
       const plan = planFaults(some);
-      const allowed = some.words.split(',').some((word) => {
-        const [kind = '', shape] = word.split(':');
+      const allowed = some.specs.split(',').some((spec) => {
+        const [kind = '', shape] = spec.split(':');
         const shapes = nemeses.get(kind)?.shapes ?? [];
         return shapes.some((one) => one.hitsLeader && (shape ?? one.shape) === one.shape);
       });
@@ -100,7 +100,7 @@ test('fault durations range from 15 to 60 % of the interval, and leader faults l
 });
 
 test('a fault lasts at least two fifths of a short --nemesis-interval', () => {
-  const plan = planFaults({ ...request, words: 'kill:one', intervalNs: SECOND });
+  const plan = planFaults({ ...request, specs: 'kill:one', intervalNs: SECOND });
   expect(Math.min(...plan.map(({ durationNs }) => durationNs))).toBeGreaterThan(399 * MILLISECOND);
 });
 
@@ -115,7 +115,7 @@ test('the same seed gives the same fault plan, and different seeds give differen
 });
 
 test('a long partition plan contains every partition shape except follower', () => {
-  const plan = planFaults({ ...request, words: 'partition', durationNs: 60 * SECOND });
+  const plan = planFaults({ ...request, specs: 'partition', durationNs: 60 * SECOND });
   const all = nemeses
     .get('partition')
     ?.shapes.filter(({ shape }) => shape !== 'follower')
@@ -124,10 +124,10 @@ test('a long partition plan contains every partition shape except follower', () 
 });
 
 test('a one-minute plan with five fault kinds contains each kind at least twice', () => {
-  const words = 'partition,kill,pause,slow,reset';
+  const specs = 'partition,kill,pause,slow,reset';
   for (let seed = 0; seed < 50; seed++) {
-    const plan = planFaults({ ...request, words, seed: `${seed}`, durationNs: 60 * SECOND });
-    const counts = words.split(',').map((word) => plan.filter(({ kind }) => kind === word).length);
+    const plan = planFaults({ ...request, specs, seed: `${seed}`, durationNs: 60 * SECOND });
+    const counts = specs.split(',').map((spec) => plan.filter(({ kind }) => kind === spec).length);
     expect(Math.min(...counts)).toBeGreaterThanOrEqual(2);
   }
 });
@@ -147,12 +147,12 @@ const scripted = new Map([
 
 test('the exec fault requires a script path, which may contain colons', () => {
   const capabilities = new Set(['hooks'] as const);
-  const change = { nemeses: scripted, capabilities, words: 'exec:./a:b.sh' };
+  const change = { nemeses: scripted, capabilities, specs: 'exec:./a:b.sh' };
   expect(new Set(planFaults({ ...request, ...change }).map(({ shape }) => shape))).toEqual(
     new Set(['./a:b.sh']),
   );
-  for (const words of ['exec', 'exec:']) {
-    expect(refusal({ ...change, words })).toMatchObject({
+  for (const specs of ['exec', 'exec:']) {
+    expect(catchPlanError({ ...change, specs })).toMatchObject({
       code: 'GONG-E023',
       fix: expect.stringContaining('--nemesis exec:./cut.sh'),
     });
@@ -160,11 +160,11 @@ test('the exec fault requires a script path, which may contain colons', () => {
 });
 
 test('a plan for an empty --nemesis has no faults', () => {
-  expect(planFaults({ ...request, words: '' })).toEqual([]);
-  expect(planFaults({ ...request, words: 'none', durationNs: 1 })).toEqual([]);
+  expect(planFaults({ ...request, specs: '' })).toEqual([]);
+  expect(planFaults({ ...request, specs: 'none', durationNs: 1 })).toEqual([]);
 });
 
-function refusal(change: Partial<PlanRequest>): UserError {
+function catchPlanError(change: Partial<PlanRequest>): UserError {
   try {
     planFaults({ ...request, ...change });
   } catch (error) {
@@ -176,7 +176,7 @@ function refusal(change: Partial<PlanRequest>): UserError {
 test('a duration that is too short for the plan is rejected, and the suggested duration suffices', () => {
   fc.assert(
     fc.property(requests, fc.integer({ min: 0, max: 4_000 }), (some, ms) => {
-      const error = refusal({ ...some, durationNs: ms * MILLISECOND });
+      const error = catchPlanError({ ...some, durationNs: ms * MILLISECOND });
       expect(error).toMatchObject({ kind: 'usage', code: 'GONG-E022' });
       const seconds = Number(/--duration ([\d.]+)s/.exec(error.fix)?.[1]);
       expect(planFaults({ ...some, durationNs: seconds * SECOND }).length).toBeGreaterThan(0);
@@ -185,20 +185,20 @@ test('a duration that is too short for the plan is rejected, and the suggested d
 });
 
 test.each([
-  ['an unknown kind', { words: 'fire' }, 'GONG-E021', 'partition, disk'],
-  ['an unknown shape', { words: 'kill:two' }, 'GONG-E023', 'one, minority, majority, all, leader'],
-  ['an empty shape', { words: 'kill:' }, 'GONG-E023', 'one, minority, majority, all, leader'],
-  ['a shape with too few nodes', { words: 'partition', nodes: 2 }, 'GONG-E024', 'at least 3'],
+  ['an unknown kind', { specs: 'fire' }, 'GONG-E021', 'partition, disk'],
+  ['an unknown shape', { specs: 'kill:two' }, 'GONG-E023', 'one, minority, majority, all, leader'],
+  ['an empty shape', { specs: 'kill:' }, 'GONG-E023', 'one, minority, majority, all, leader'],
+  ['a shape with too few nodes', { specs: 'partition', nodes: 2 }, 'GONG-E024', 'at least 3'],
   [
     'a cluster without the capability',
-    { words: 'kill', capabilities: new Set(['links'] as const) },
+    { specs: 'kill', capabilities: new Set(['links'] as const) },
     'GONG-E024',
     'processes',
   ],
 ])(
   'a fault plan with %s is rejected, and the error lists the valid choices',
   (_, change, code, why) => {
-    expect(refusal(change)).toMatchObject({
+    expect(catchPlanError(change)).toMatchObject({
       kind: 'usage',
       code,
       why: expect.stringContaining(why),
@@ -207,6 +207,6 @@ test.each([
 );
 
 test('a fault kind without a shape uses only the shapes that the node count allows', () => {
-  const plan = planFaults({ ...request, words: 'kill', nodes: 1, durationNs: 60 * SECOND });
+  const plan = planFaults({ ...request, specs: 'kill', nodes: 1, durationNs: 60 * SECOND });
   expect(new Set(plan.map(({ shape }) => shape))).toEqual(new Set(['one']));
 });

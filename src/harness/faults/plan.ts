@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type Selection, type SelectionRequest, selectNemeses } from './selection.ts';
+import { type NemesisSelection, type SelectionRequest, selectNemeses } from './selection.ts';
 import { plural } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
@@ -40,13 +40,17 @@ export function planFaults(request: PlanRequest): readonly PlannedFault[] {
   const selections = selectNemeses(request);
   if (selections.length === 0) return [];
   const { durationNs, intervalNs } = request;
-  const shortestNs = FIRST_FAULT_NS + lastingNsMax(intervalNs) + RECOVERY_NS;
+  const shortestNs = FIRST_FAULT_NS + faultSpanNsMax(intervalNs) + RECOVERY_NS;
   const slots = Math.floor((durationNs - shortestNs) / intervalNs) + 1;
   if (slots < selections.length) {
-    throw tooShort(request, shortestNs + (selections.length - 1) * intervalNs, selections.length);
+    throw durationTooShortError(
+      request,
+      shortestNs + (selections.length - 1) * intervalNs,
+      selections.length,
+    );
   }
   const random = makeRandom(request.seed).fork('plan');
-  return drawShapes(selections, slots, random).map(({ word, kind, shape }, i) => {
+  return drawShapes(selections, slots, random).map(({ spec, kind, shape }, i) => {
     const jitterNs = random.float() * JITTER_MAX * intervalNs;
     return {
       kind,
@@ -54,7 +58,7 @@ export function planFaults(request: PlanRequest): readonly PlannedFault[] {
       atNs: Math.floor(FIRST_FAULT_NS + i * intervalNs + jitterNs),
       durationNs: drawLength({ shape, intervalNs, random }),
       seed: `${request.seed}/fault/${i}`,
-      word,
+      word: spec,
     };
   });
 }
@@ -63,49 +67,53 @@ export function planFaults(request: PlanRequest): readonly PlannedFault[] {
  * Draws a log-uniform fault duration: as many faults last 15 to 30 % of the interval as 30 to 60 %.
  * Some end before a client times out, and others span many elections.
  */
-function drawLength(parts: {
+function drawLength(options: {
   readonly shape: NemesisShape;
   readonly intervalNs: number;
   readonly random: Random;
 }): number {
-  const { shape, intervalNs, random } = parts;
+  const { shape, intervalNs, random } = options;
   const shortest = Math.max(DURATION_MIN, Math.min(SHORTEST_SHARE, SHORTEST_NS / intervalNs));
   const least = shape.hitsLeader ? LEADER_DURATION_MIN : shortest;
   return Math.floor(least * (DURATION_MAX / least) ** random.float() * intervalNs);
 }
 
 /** Returns the longest time from the earliest start of a fault to its heal. */
-function lastingNsMax(intervalNs: number): number {
+function faultSpanNsMax(intervalNs: number): number {
   return Math.ceil((JITTER_MAX + DURATION_MAX) * intervalNs);
 }
 
-interface Drawn {
-  readonly word: string;
+interface DrawnFault {
+  readonly spec: string;
   readonly kind: string;
   readonly shape: NemesisShape;
 }
 
 /** Draws faults in rounds, each with every `--nemesis` entry once. The first round always fits. */
-function drawShapes(selections: readonly Selection[], slots: number, random: Random): Drawn[] {
-  const decks = new Map(selections.map((one) => [one, new Deck(one.shapes, random)]));
+function drawShapes(
+  selections: readonly NemesisSelection[],
+  slots: number,
+  random: Random,
+): DrawnFault[] {
+  const decks = new Map(selections.map((one) => [one, new ShapeDeck(one.shapes, random)]));
   const withLeader = selections.filter(({ shapes }) => shapes.some((one) => one.hitsLeader));
   if (withLeader.length > 0) {
     const chosen = random.pick(withLeader);
     const leaderShape = random.pick(chosen.shapes.filter((one) => one.hitsLeader));
     defined(decks.get(chosen), 'every selection has a deck').putOnTop(leaderShape);
   }
-  const drawn: Drawn[] = [];
+  const drawn: DrawnFault[] = [];
   while (drawn.length < slots) {
     for (const selection of random.shuffle(selections)) {
       const shape = defined(decks.get(selection), 'every selection has a deck').draw();
-      drawn.push({ word: selection.word, kind: selection.nemesis.kind, shape });
+      drawn.push({ spec: selection.spec, kind: selection.nemesis.kind, shape });
     }
   }
   return drawn.slice(0, slots);
 }
 
 /** Deals every shape once before repeating any, so that even a short plan has many shapes. */
-class Deck {
+class ShapeDeck {
   readonly #shapes: readonly NemesisShape[];
   readonly #random: Random;
   #left: NemesisShape[];
@@ -126,11 +134,11 @@ class Deck {
   }
 }
 
-function tooShort(request: PlanRequest, leastNs: number, faults: number): UserError {
+function durationTooShortError(request: PlanRequest, leastNs: number, faults: number): UserError {
   const least = `${Math.ceil(leastNs / (SECOND / 10)) / 10}s`;
   return usageError({
     code: 'GONG-E022',
-    what: `${formatDuration(request.durationNs)} is too short for --nemesis ${request.words}`,
+    what: `${formatDuration(request.durationNs)} is too short for --nemesis ${request.specs}`,
     why:
       `${plural(faults, 'fault')} must fit, ${formatDuration(request.intervalNs)} apart and ` +
       'followed by time to recover',

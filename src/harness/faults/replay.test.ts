@@ -16,7 +16,7 @@ type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 const BEGAN_NS = 3 * SECOND;
 
 /** Runs a plan and collects the start and heal events that it writes to the history. */
-function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptions> = {}) {
+function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptions> = {}) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   const observer = new Observer({
@@ -26,7 +26,7 @@ function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     record: () => undefined,
   });
   const phases: [string, number, number][] = [];
-  const said: { phase: unknown; fault: unknown; atMs: number }[] = [];
+  const nemesisEvents: { phase: unknown; fault: unknown; atMs: number }[] = [];
   const runner = new NemesisRunner({
     clock,
     cluster: store.cluster(),
@@ -35,7 +35,7 @@ function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     observer,
     recordEvent: (_, value) => {
       const fields = value as { phase: unknown; fault: unknown };
-      said.push({ phase: fields.phase, fault: fields.fault, atMs: sinceBegan() });
+      nemesisEvents.push({ phase: fields.phase, fault: fields.fault, atMs: sinceBegan() });
       return clock.now();
     },
     log: () => undefined,
@@ -61,16 +61,16 @@ function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     await clock.drive(Promise.all([work, observing]));
     return runner.records();
   };
-  return { clock, store, said, phases, run, stop, runner };
+  return { clock, store, said: nemesisEvents, phases, run, stop, runner };
 }
 
 /** Converts a recorded fault into a scheduled one, as `readSchedule` does. */
-function again({ kind, shape, atNs, durationNs, victims, value }: Injected): PlannedFault {
+function toScheduled({ kind, shape, atNs, durationNs, victims, value }: Injected): PlannedFault {
   const resolved = { victims: victims.map(nodeId), leader: undefined, value };
   return { kind, shape, atNs, durationNs, seed: 'another', resolved };
 }
 
-function planned(name: string, atMs: number, durationMs: number): PlannedFault {
+function plannedFault(name: string, atMs: number, durationMs: number): PlannedFault {
   const [kind = '', shape = ''] = name.split(':');
   const [atNs, durationNs] = [atMs * MILLISECOND, durationMs * MILLISECOND];
   return { kind, shape, atNs, durationNs, seed: name };
@@ -80,21 +80,21 @@ function planned(name: string, atMs: number, durationMs: number): PlannedFault {
 function at(name: string, victim: string, atMs: number, durationMs: number): PlannedFault {
   const value = { nodes: [victim] };
   const resolved = { victims: [nodeId(victim)], leader: undefined, value };
-  return { ...planned(name, atMs, durationMs), resolved };
+  return { ...plannedFault(name, atMs, durationMs), resolved };
 }
 
-const own = (kind: string): Nemesis => defined(nemeses.get(kind), `the nemesis ${kind}`);
+const builtInNemesis = (kind: string): Nemesis => defined(nemeses.get(kind), `the nemesis ${kind}`);
 
 test('a schedule made from a recorded run hits the same nodes at the same times', async () => {
-  const first = scene([
-    planned('partition:leader-minority', 1_000, 100),
-    planned('pause:minority', 2_000, 700),
-    planned('reset:one', 8_000, 1_500),
-    planned('kill:leader', 11_000, 100),
+  const first = setUp([
+    plannedFault('partition:leader-minority', 1_000, 100),
+    plannedFault('pause:minority', 2_000, 700),
+    plannedFault('reset:one', 8_000, 1_500),
+    plannedFault('kill:leader', 11_000, 100),
   ]);
   const records = (await first.run()).filter((one) => one.outcome === 'injected');
   expect(records).toHaveLength(4);
-  const second = scene(records.map(again));
+  const second = setUp(records.map(toScheduled));
   // Start with a different leader. The schedule must still hit the recorded nodes.
   second.store.depose();
   const replayed = await second.run();
@@ -107,17 +107,17 @@ test('a schedule made from a recorded run hits the same nodes at the same times'
 });
 
 test('a replayed leader fault need not cause an election, but must show all other evidence', async () => {
-  const [record] = await scene([planned('kill:leader', 1_000, 500)]).run();
+  const [record] = await setUp([plannedFault('kill:leader', 1_000, 500)]).run();
   expect(record).toMatchObject({ required: ['new-process', 'election'] });
-  const [replayed] = await scene([again(record as Injected)]).run();
+  const [replayed] = await setUp([toScheduled(record as Injected)]).run();
   expect(replayed).toMatchObject({ required: ['new-process'], leader: null });
 });
 
 test('a scheduled fault waits neither for the cluster to settle nor for a slow heal', async () => {
   const slowToHeal: Nemesis = {
-    ...own('pause'),
+    ...builtInNemesis('pause'),
     async inject(...what) {
-      const injected = await own('pause').inject(...what);
+      const injected = await builtInNemesis('pause').inject(...what);
       return {
         async [Symbol.asyncDispose]() {
           await clock.sleep(2 * SECOND);
@@ -127,13 +127,20 @@ test('a scheduled fault waits neither for the cluster to settle nor for a slow h
     },
   };
   const faults = [at('pause:one', 'n2', 1_000, 500), at('kill:one', 'n3', 2_000, 3_000)];
-  const { clock, run, said, store, phases, runner } = scene(faults, {
+  const {
+    clock,
+    run,
+    said: nemesisEvents,
+    store,
+    phases,
+    runner,
+  } = setUp(faults, {
     nemeses: new Map([
       ['pause', slowToHeal],
-      ['kill', own('kill')],
+      ['kill', builtInNemesis('kill')],
     ]),
   });
-  store.mute.add(nodeId('n5'));
+  store.unresponsive.add(nodeId('n5'));
   const active: unknown[] = [];
   for (const ms of [1_200, 1_700, 2_200, 3_700]) {
     const afterNs = BEGAN_NS + ms * MILLISECOND;
@@ -146,7 +153,7 @@ test('a scheduled fault waits neither for the cluster to settle nor for a slow h
     [0, 'injected'],
     [1, 'injected'],
   ]);
-  expect(said).toEqual([
+  expect(nemesisEvents).toEqual([
     { phase: 'start', fault: 0, atMs: 1_000 },
     { phase: 'start', fault: 1, atMs: 2_000 },
     { phase: 'heal', fault: 0, atMs: 3_500 },
@@ -166,7 +173,7 @@ test.each([
 ])(
   'a scheduled fault that is injected %s late heals as close to its scheduled time as allowed',
   async (_, lateMs, healMs) => {
-    const { run, said, clock, store } = scene([at('pause:one', 'n2', 1_000, 2_000)]);
+    const { run, said: nemesisEvents, clock, store } = setUp([at('pause:one', 'n2', 1_000, 2_000)]);
     // Delay the timer for the injection, as a busy machine would.
     const sleep = clock.sleep.bind(clock);
     clock.sleep = async (ns, signal) => {
@@ -174,15 +181,15 @@ test.each([
       await sleep(isIt ? ns + lateMs * MILLISECOND : ns, signal);
     };
     await run();
-    expect(said.map(({ atMs }) => atMs)).toEqual([1_000 + lateMs, healMs]);
+    expect(nemesisEvents.map(({ atMs }) => atMs)).toEqual([1_000 + lateMs, healMs]);
     expect(store.impaired).toBe(0);
   },
 );
 
 test('a scheduled fault that names no nodes waits for the faults before it', async () => {
-  const { run, said } = scene([
+  const { run, said: nemesisEvents } = setUp([
     at('pause:one', 'n2', 1_000, 500),
-    planned('partition:leader', 2_000, 100),
+    plannedFault('partition:leader', 2_000, 100),
     at('kill:one', 'n3', 8_000, 500),
   ]);
   const records = await run();
@@ -192,12 +199,12 @@ test('a scheduled fault that names no nodes waits for the faults before it', asy
     ['kill', 'injected'],
   ]);
   expect(records[1]).toMatchObject({ election: { term: 2 } });
-  expect(said.map(({ fault }) => fault)).toEqual([0, 0, 1, 1, 2, 2]);
-  expect(said[4]).toMatchObject({ phase: 'start', atMs: 8_000 });
+  expect(nemesisEvents.map(({ fault }) => fault)).toEqual([0, 0, 1, 1, 2, 2]);
+  expect(nemesisEvents[4]).toMatchObject({ phase: 'start', atMs: 8_000 });
 });
 
 test('an abort heals the active scheduled fault and skips the remaining ones', async () => {
-  const { run, clock, stop, store } = scene([
+  const { run, clock, stop, store } = setUp([
     at('pause:one', 'n2', 1_000, 5_000),
     at('kill:one', 'n3', 7_000, 500),
   ]);
@@ -209,11 +216,14 @@ test('an abort heals the active scheduled fault and skips the remaining ones', a
 });
 
 test('a scheduled fault that does not take effect ends the others and reports the reason', async () => {
-  const broken = { ...own('kill'), inject: () => Promise.reject(new Error('not permitted')) };
+  const broken = {
+    ...builtInNemesis('kill'),
+    inject: () => Promise.reject(new Error('not permitted')),
+  };
   const faults = [at('pause:one', 'n2', 1_000, 9_000), at('kill:one', 'n3', 2_000, 500)];
-  const { run, store, clock } = scene(faults, {
+  const { run, store, clock } = setUp(faults, {
     nemeses: new Map([
-      ['pause', own('pause')],
+      ['pause', builtInNemesis('pause')],
       ['kill', broken],
     ]),
   });
@@ -223,10 +233,10 @@ test('a scheduled fault that does not take effect ends the others and reports th
 });
 
 test('a script fault records the calls of its script, even when it does not heal', async () => {
-  const exec = own('exec');
+  const exec = builtInNemesis('exec');
   const resolved = { victims: [], leader: undefined, value: { seed: '4711' } };
-  const fault = { ...planned('exec:./cut.sh', 1_000, 500), resolved };
-  const [record] = await scene([fault]).run();
+  const fault = { ...plannedFault('exec:./cut.sh', 1_000, 500), resolved };
+  const [record] = await setUp([fault]).run();
   expect(record).toMatchObject({
     required: ['hook-output'],
     hook: [
@@ -242,7 +252,7 @@ test('a script fault records the calls of its script, even when it does not heal
       return { calls: [call], [Symbol.asyncDispose]: dispose };
     },
   };
-  const failed = scene([fault], { nemeses: new Map([['exec', unhealing]]) });
+  const failed = setUp([fault], { nemeses: new Map([['exec', unhealing]]) });
   await expect(failed.run()).rejects.toMatchObject({ why: 'heal ended with 3' });
   expect(failed.runner.records()).toMatchObject([{ outcome: 'injected', hook: [{ code: 0 }] }]);
   expect(failed.said.map(({ phase }) => phase)).toEqual(['start']);

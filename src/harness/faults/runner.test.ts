@@ -16,16 +16,16 @@ import { Observer } from '../observer.ts';
 import { FAKE_ELECTION_NS, FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 
-interface Said {
+interface NemesisEvent {
   readonly time: number;
   readonly f: string;
   readonly value: { readonly [key: string]: Json };
 }
 
-function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptions> = {}) {
+function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptions> = {}) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
-  const history: Said[] = [];
+  const history: NemesisEvent[] = [];
   const events: ClusterEvent[] = [];
   const observer = new Observer({
     clock,
@@ -41,7 +41,7 @@ function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     plan,
     observer,
     recordEvent: (f, value) => {
-      history.push({ time: clock.now(), f, value: value as Said['value'] });
+      history.push({ time: clock.now(), f, value: value as NemesisEvent['value'] });
       return clock.now();
     },
     log: (event) => void events.push(event),
@@ -62,13 +62,13 @@ function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
   return { clock, store, history, events, observer, windows, runner, run, stop };
 }
 
-function planned(kind: string, shape: string, atMs: number, durationMs: number): PlannedFault {
+function plannedFault(kind: string, shape: string, atMs: number, durationMs: number): PlannedFault {
   const [atNs, durationNs] = [atMs * MILLISECOND, durationMs * MILLISECOND];
   return { kind, shape, atNs, durationNs, seed: `${kind}${atMs}` };
 }
 
 test('the history records the start of a fault with its victims, and then its heal', async () => {
-  const { run, history, store } = scene([planned('partition', 'one', 1_000, 2_000)]);
+  const { run, history, store } = setUp([plannedFault('partition', 'one', 1_000, 2_000)]);
   await run();
   expect(history).toMatchObject([
     {
@@ -84,7 +84,7 @@ test('the history records the start of a fault with its victims, and then its he
 });
 
 test('a leader partition lasts until two seconds after a new leader is elected', async () => {
-  const { run } = scene([planned('partition', 'leader-minority', 1_000, 100)]);
+  const { run } = setUp([plannedFault('partition', 'leader-minority', 1_000, 100)]);
   const [record] = await run();
   expect(record).toMatchObject({
     outcome: 'injected',
@@ -100,8 +100,8 @@ test('a leader partition lasts until two seconds after a new leader is elected',
 });
 
 test('a leader fault heals after five election timeouts if no election occurs', async () => {
-  const { run, store } = scene([planned('kill', 'leader', 1_000, 100)]);
-  store.electsNobody = true;
+  const { run, store } = setUp([plannedFault('kill', 'leader', 1_000, 100)]);
+  store.blocksElections = true;
   const [record] = await run();
   expect(record).toMatchObject({
     election: null,
@@ -120,15 +120,15 @@ const sent = (node: NodeId, invokedNs: number): StartedOperation => ({
 });
 
 test('a short fault is extended until a waiting client shows that it works', async () => {
-  const { run, clock, windows, store } = scene([planned('pause', 'all', 1_000, 200)]);
+  const { run, clock, windows, store } = setUp([plannedFault('pause', 'all', 1_000, 200)]);
   // The operation starts after the planned end of the fault.
-  const askedNs = 1_500 * MILLISECOND;
-  const operation = sent(nodeId('n2'), askedNs);
-  void clock.sleep(askedNs).then(() => windows.started(operation));
+  const sentNs = 1_500 * MILLISECOND;
+  const operation = sent(nodeId('n2'), sentNs);
+  void clock.sleep(sentNs).then(() => windows.started(operation));
   const [record] = await run();
   const { healedNs, durationNs } = record as Extract<FaultRecord, { outcome: 'injected' }>;
   // The operation waited long enough for the gate, even if the fault is repeated 100 ms early.
-  const waitedNs = healedNs - askedNs;
+  const waitedNs = healedNs - sentNs;
   expect(waitedNs - 100 * MILLISECOND).toBeGreaterThan((healedNs - SECOND) / 4);
   expect(waitedNs).toBeLessThan(600 * MILLISECOND);
   expect(durationNs).toBe(healedNs - SECOND);
@@ -136,7 +136,7 @@ test('a short fault is extended until a waiting client shows that it works', asy
 });
 
 test('a short partition is not extended if clients on both sides are already waiting', async () => {
-  const { run, windows, clock, store } = scene([planned('partition', 'one', 1_000, 400)]);
+  const { run, windows, clock, store } = setUp([plannedFault('partition', 'one', 1_000, 400)]);
   void clock
     .sleep(900 * MILLISECOND)
     .then(() => store.nodes.forEach((node) => windows.started(sent(node, clock.now()))));
@@ -144,12 +144,12 @@ test('a short partition is not extended if clients on both sides are already wai
 });
 
 test('a fault that no client notices heals after five election timeouts', async () => {
-  const { run } = scene([planned('pause', 'one', 1_000, 200)]);
+  const { run } = setUp([plannedFault('pause', 'one', 1_000, 200)]);
   expect(await run()).toMatchObject([{ durationNs: 5 * FAKE_ELECTION_NS }]);
 });
 
 test('a killed leader stays down until another node leads, and then restarts with a new pid', async () => {
-  const { run, store } = scene([planned('kill', 'leader', 1_000, 100)]);
+  const { run, store } = setUp([plannedFault('kill', 'leader', 1_000, 100)]);
   const [record] = await run();
   expect(record).toMatchObject({ election: { node: 'n2' }, victims: ['n1'] });
   const { processes } = record as Extract<FaultRecord, { outcome: 'injected' }>;
@@ -158,10 +158,10 @@ test('a killed leader stays down until another node leads, and then restarts wit
 });
 
 test('an extended fault delays the next fault, so that they do not overlap', async () => {
-  const { run, history } = scene([
-    planned('partition', 'leader', 1_000, 500),
-    planned('partition', 'one', 2_000, 500),
-    planned('kill', 'one', 20_000, 500),
+  const { run, history } = setUp([
+    plannedFault('partition', 'leader', 1_000, 500),
+    plannedFault('partition', 'one', 2_000, 500),
+    plannedFault('kill', 'one', 20_000, 500),
   ]);
   await run();
   const phases = history.map(({ value }) => [value['phase'], value['fault']]);
@@ -178,23 +178,23 @@ test('an extended fault delays the next fault, so that they do not overlap', asy
 });
 
 test('a leader fault waits until a leader is known, and is not injected when none appears', async () => {
-  const late = scene([planned('kill', 'leader', 1_000, 500)]);
-  for (const node of late.store.nodes) late.store.mute.add(node);
-  void late.clock.sleep(4 * SECOND).then(() => late.store.mute.clear());
+  const late = setUp([plannedFault('kill', 'leader', 1_000, 500)]);
+  for (const node of late.store.nodes) late.store.unresponsive.add(node);
+  void late.clock.sleep(4 * SECOND).then(() => late.store.unresponsive.clear());
   const [record] = await late.run();
   expect(record).toMatchObject({ outcome: 'injected', victims: ['n1'] });
   expect(late.history[0]?.time).toBeGreaterThanOrEqual(4 * SECOND);
 
-  const never = scene([planned('kill', 'leader', 1_000, 500)]);
-  for (const node of never.store.nodes) never.store.mute.add(node);
+  const never = setUp([plannedFault('kill', 'leader', 1_000, 500)]);
+  for (const node of never.store.nodes) never.store.unresponsive.add(node);
   expect(await never.run()).toMatchObject([{ outcome: 'unresolved', waitedNs: 10 * SECOND }]);
   expect(never.history).toEqual([]);
 });
 
 test('an abort heals the active fault immediately and skips the remaining ones', async () => {
-  const { run, stop, clock, store, runner } = scene([
-    planned('kill', 'one', 1_000, 5_000),
-    planned('partition', 'one', 10_000, 5_000),
+  const { run, stop, clock, store, runner } = setUp([
+    plannedFault('kill', 'one', 1_000, 5_000),
+    plannedFault('partition', 'one', 10_000, 5_000),
   ]);
   void clock.sleep(2 * SECOND).then(() => {
     expect(store.down).toHaveLength(1);
@@ -213,7 +213,7 @@ test('a fault that does not take effect fails the run with the reason', async ()
     ...partition,
     inject: () => Promise.reject(new Error('proxy is gone')),
   };
-  const { run, history } = scene([planned('partition', 'one', 1_000, 500)], {
+  const { run, history } = setUp([plannedFault('partition', 'one', 1_000, 500)], {
     nemeses: new Map([['partition', broken]]),
   });
   await expect(run()).rejects.toMatchObject({
@@ -229,7 +229,7 @@ test('a fault that does not heal fails the run with the reason', async () => {
     ...kill,
     inject: async () => ({ [Symbol.asyncDispose]: () => Promise.reject(new Error('port taken')) }),
   };
-  const { run } = scene([planned('kill', 'one', 1_000, 500)], {
+  const { run } = setUp([plannedFault('kill', 'one', 1_000, 500)], {
     nemeses: new Map([['kill', unhealing]]),
   });
   await expect(run()).rejects.toMatchObject({
@@ -249,14 +249,14 @@ test('every fault heals before the next one starts, in any plan and after any in
             shapes.map(({ shape }) => [kind, shape] as const),
           ),
         )
-        .map(([kind, shape]) => planned(kind, shape, at, lasts)),
+        .map(([kind, shape]) => plannedFault(kind, shape, at, lasts)),
     );
   const plans = fc
     .array(faults, { maxLength: 5 })
     .map((plan) => plan.toSorted((a, b) => a.atNs - b.atNs));
   await fc.assert(
     fc.asyncProperty(plans, fc.integer({ min: 0, max: 40_000 }), async (plan, abortMs) => {
-      const { clock, store, history, run, stop } = scene(plan);
+      const { clock, store, history, run, stop } = setUp(plan);
       void clock.sleep(abortMs * MILLISECOND).then(() => stop.abort());
       const records = await run();
       const injected = records.filter(({ outcome }) => outcome === 'injected');
@@ -274,14 +274,17 @@ test('every fault heals before the next one starts, in any plan and after any in
 });
 
 test('faults that would start too late are skipped', async () => {
-  const { run } = scene([planned('kill', 'one', 1_000, 500), planned('kill', 'one', 9_000, 500)], {
-    latestNs: 5 * SECOND,
-  });
+  const { run } = setUp(
+    [plannedFault('kill', 'one', 1_000, 500), plannedFault('kill', 'one', 9_000, 500)],
+    {
+      latestNs: 5 * SECOND,
+    },
+  );
   expect((await run()).map(({ outcome }) => outcome)).toEqual(['injected', 'skipped']);
 });
 
 test('an operation sent after the heal does not count for the fault', async () => {
-  const { run, clock, windows, runner } = scene([planned('kill', 'one', 1_000, 500)]);
+  const { run, clock, windows, runner } = setUp([plannedFault('kill', 'one', 1_000, 500)]);
   const [record] = await run();
   const { victims } = record as Extract<FaultRecord, { outcome: 'injected' }>;
   windows.record({
@@ -329,7 +332,7 @@ test('an operation counts for a fault if it is sent to a victim while the fault 
 });
 
 test('a leader fault hits the current leader, not the leader at the last periodic probe', async () => {
-  const { run, clock, store } = scene([planned('partition', 'leader', 950, 500)]);
+  const { run, clock, store } = setUp([plannedFault('partition', 'leader', 950, 500)]);
   // n2 replaces n1 as the leader between two samples.
   void clock.sleep(850 * MILLISECOND).then(() => store.depose());
   const [record] = await run();
@@ -338,12 +341,12 @@ test('a leader fault hits the current leader, not the leader at the last periodi
 
 test('the next fault waits until every node has recovered from the last one', async () => {
   const back = 6_000 * MILLISECOND;
-  const { run, clock, store, history } = scene([
-    planned('kill', 'one', 1_000, 500),
-    planned('partition', 'one', 2_000, 500),
+  const { run, clock, store, history } = setUp([
+    plannedFault('kill', 'one', 1_000, 500),
+    plannedFault('partition', 'one', 2_000, 500),
   ]);
-  void clock.sleep(1_100 * MILLISECOND).then(() => store.mute.add(nodeId('n3')));
-  void clock.sleep(back).then(() => store.mute.clear());
+  void clock.sleep(1_100 * MILLISECOND).then(() => store.unresponsive.add(nodeId('n3')));
+  void clock.sleep(back).then(() => store.unresponsive.clear());
   await run();
   const starts = history.filter(({ value }) => value['phase'] === 'start');
   expect(starts[1]?.time).toBeGreaterThanOrEqual(back);
@@ -351,10 +354,13 @@ test('the next fault waits until every node has recovered from the last one', as
 });
 
 test('a node that never recovers delays the next fault by at most ten seconds', async () => {
-  const faults = [planned('kill', 'one', 500, 1_500), planned('partition', 'one', 2_500, 500)];
+  const faults = [
+    plannedFault('kill', 'one', 500, 1_500),
+    plannedFault('partition', 'one', 2_500, 500),
+  ];
   const mute = async (change: Partial<NemesisRunnerOptions>): Promise<number | undefined> => {
-    const { run, clock, store, history } = scene(faults, change);
-    void clock.sleep(1_100 * MILLISECOND).then(() => store.mute.add(nodeId('n3')));
+    const { run, clock, store, history } = setUp(faults, change);
+    void clock.sleep(1_100 * MILLISECOND).then(() => store.unresponsive.add(nodeId('n3')));
     await run();
     return history.filter(({ value }) => value['phase'] === 'start')[1]?.time;
   };

@@ -7,14 +7,14 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
-  hasOthers,
-  type Hit,
+  hasNonVictim,
+  type FaultTarget,
   type InjectedProgress,
   type InjectionPorts,
-  nameOf,
+  identifyFault,
   type PlannedStep,
 } from './injection.ts';
-import { shapeOf } from './selection.ts';
+import { findShape } from './selection.ts';
 import { isVersionStep } from './version-steps.ts';
 
 /** How long a fault waits until its victims can be chosen. */
@@ -24,7 +24,7 @@ const RESOLVE_STEP_NS = 20 * MILLISECOND;
 /** How long a fault waits for the cluster to recover from the previous fault. */
 const SETTLE_NS_MAX = 10 * SECOND;
 /** The time between a heal and the start of the next fault when the plan is behind schedule. */
-const BREATH_NS = SECOND;
+const FAULT_GAP_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const PREPARATION_NS = 100 * MILLISECOND;
 
@@ -75,19 +75,19 @@ export class NemesisRunner {
     const failed = new AbortController();
     const stop = AbortSignal.any([signal, failed.signal]);
     // The first error ends the other faults, and is the one that is thrown.
-    const note = (error: unknown): void => failed.abort(error);
+    const abortOnError = (error: unknown): void => failed.abort(error);
     const scheduled: Promise<void>[] = [];
     let previousEndNs = 0;
     for (const [fault, planned] of this.#options.plan.entries()) {
       const step = this.#step(fault, planned);
       if (planned.resolved !== undefined) {
-        scheduled.push(this.#replay(step, stop).catch(note));
+        scheduled.push(this.#replay(step, stop).catch(abortOnError));
       } else {
         await Promise.all(scheduled);
         // An extended fault delays the following ones, so that faults never overlap.
-        const gapNs = Math.min(BREATH_NS, planned.atNs - previousEndNs);
+        const gapNs = Math.min(FAULT_GAP_NS, planned.atNs - previousEndNs);
         const earliestNs = fault === 0 ? 0 : this.#healedNs + gapNs;
-        await this.#inTurn(step, earliestNs, stop).catch(note);
+        await this.#runInTurn(step, earliestNs, stop).catch(abortOnError);
       }
       previousEndNs = planned.atNs + planned.durationNs;
     }
@@ -103,23 +103,27 @@ export class NemesisRunner {
       .toSorted((a, b) => a.fault - b.fault)
       .map((one) => {
         if (one.outcome !== 'injected') return one;
-        const asked = windows.asked(one.fault);
-        const record = { ...one, victimOperations: windows.operations(one.fault), asked };
+        const contactedNodes = windows.contactedNodes(one.fault);
+        const record = {
+          ...one,
+          victimOperations: windows.operations(one.fault),
+          asked: contactedNodes,
+        };
         // Only voters count, because clients send no requests to other nodes.
         const voters = one.voters ?? cluster.nodes;
-        if (!hasOthers(voters.map(nodeId), one.victims)) return record;
+        if (!hasNonVictim(voters.map(nodeId), one.victims)) return record;
         return { ...record, otherOperations: windows.otherOperations(one.fault) };
       });
   }
 
   #step(fault: number, planned: PlannedFault): PlannedStep {
     const nemesis = defined(this.#options.nemeses.get(planned.kind), 'a plan names known kinds');
-    const shape = defined(shapeOf(nemesis, planned.shape), 'a plan names known shapes');
+    const shape = defined(findShape(nemesis, planned.shape), 'a plan names known shapes');
     return { fault, planned, nemesis, shape };
   }
 
   /** Runs a generated fault once it is due, the cluster has settled and victims are chosen. */
-  async #inTurn(step: PlannedStep, earliestNs: number, signal: AbortSignal): Promise<void> {
+  async #runInTurn(step: PlannedStep, earliestNs: number, signal: AbortSignal): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
     // An upgrade is always completed, however far the plan is behind schedule.
     const latestNs = isVersionStep(step.planned) ? Infinity : this.#options.latestNs;
@@ -131,14 +135,14 @@ export class NemesisRunner {
       await observer.until(() => observer.isSettled(), leftNs, signal);
     }
     if (signal.aborted || atNs > latestNs) return this.#skip(step);
-    const askedNs = clock.now();
+    const resolveStartNs = clock.now();
     const hit = await this.#resolve(step, signal);
     if (hit !== undefined) return this.#execute(step, hit, signal);
     if (signal.aborted) return this.#skip(step);
-    const waitedNs = clock.now() - askedNs;
+    const waitedNs = clock.now() - resolveStartNs;
     const { voters } = observer.view();
     const tooFew = voters.length < step.shape.nodesMin ? { voters } : {};
-    this.#progress.push({ ...nameOf(step), outcome: 'unresolved', waitedNs, ...tooFew });
+    this.#progress.push({ ...identifyFault(step), outcome: 'unresolved', waitedNs, ...tooFew });
   }
 
   /** Runs a scheduled fault at its time, whatever state the cluster is in. */
@@ -156,11 +160,11 @@ export class NemesisRunner {
     );
   }
 
-  async #execute(step: PlannedStep, hit: Hit, signal: AbortSignal): Promise<void> {
+  async #execute(step: PlannedStep, hit: FaultTarget, signal: AbortSignal): Promise<void> {
     const { clock, log, recordEvent } = this.#options;
     const { planned, fault } = step;
     const { victims, value } = hit.resolved;
-    log({ time: clock.now(), type: 'inject', ...nameOf(step), victims, value });
+    log({ time: clock.now(), type: 'inject', ...identifyFault(step), victims, value });
     const active = { kind: planned.kind, shape: planned.shape, victims };
     const injection = new FaultInjection(this.#options, step, hit, {
       begin: () => (this.#active = active),
@@ -180,14 +184,17 @@ export class NemesisRunner {
   }
 
   #skip(step: PlannedStep): void {
-    this.#progress.push({ ...nameOf(step), outcome: 'skipped' });
+    this.#progress.push({ ...identifyFault(step), outcome: 'skipped' });
   }
 
   /**
    * Tries to choose victims until it succeeds or times out. Every attempt uses the same seed, and
    * probes the nodes again, because a leader can be replaced within a second.
    */
-  async #resolve({ planned, shape }: PlannedStep, signal: AbortSignal): Promise<Hit | undefined> {
+  async #resolve(
+    { planned, shape }: PlannedStep,
+    signal: AbortSignal,
+  ): Promise<FaultTarget | undefined> {
     const { clock, observer } = this.#options;
     const deadlineNs = clock.now() + RESOLVE_NS_MAX;
     for (;;) {

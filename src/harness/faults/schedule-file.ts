@@ -14,7 +14,7 @@ type JsonRecord = Readonly<Record<string, Json>>;
 /** A fault from a schedule file. Only its structure has been validated. */
 export interface ScheduledFault {
   /** The location of the fault in the file, for error messages: `my.json, faults[1]`. */
-  readonly place: string;
+  readonly location: string;
   readonly kind: string;
   readonly shape: string;
   readonly atNs: number;
@@ -56,7 +56,7 @@ const FIELDS = [...FAULT.keyof().options, 'atNs', 'durationNs', 'victims', 'valu
 const MANIFEST = z.object({ config: z.object({ duration: z.string() }) });
 const CLUSTER_EVENT = z.object({ time: z.number(), type: z.string() });
 
-const FORMS =
+const SCHEDULE_FORMATS =
   'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' +
   'file such as ' +
   '{"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
@@ -77,37 +77,43 @@ export function readScheduleFile(path: string): ScheduleFile {
     isDirectory = statSync(path).isDirectory();
     if (!isDirectory) text = readTextFile(path);
   } catch (cause) {
-    throw malformed(path, errorMessage(cause), cause);
+    throw invalidScheduleError(path, errorMessage(cause), cause);
   }
-  if (isDirectory) return ofRunDirectory(path);
+  if (isDirectory) return readRunDirectory(path);
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch (cause) {
-    if (isClusterLog(text)) return ofClusterLog(path, text);
-    throw malformed(path, errorMessage(cause), cause);
+    if (isClusterLog(text)) return readClusterLog(path, text);
+    throw invalidScheduleError(path, errorMessage(cause), cause);
   }
-  return CLUSTER_EVENT.safeParse(parsed).success ? ofClusterLog(path, text) : ofJson(path, parsed);
+  return CLUSTER_EVENT.safeParse(parsed).success
+    ? readClusterLog(path, text)
+    : parseScheduleJson(path, parsed);
 }
 
-function ofRunDirectory(path: string): ScheduleFile {
+function readRunDirectory(path: string): ScheduleFile {
   const log = join(path, 'cluster.jsonl');
   const manifest = join(path, 'manifest.json');
   if (!existsSync(manifest))
-    throw malformed(path, 'the directory has no manifest.json, so it is not a run directory');
-  const injected = existsSync(log) ? injectedIn(log) : [];
+    throw invalidScheduleError(
+      path,
+      'the directory has no manifest.json, so it is not a run directory',
+    );
+  const injected = existsSync(log) ? readInjectedFaults(log) : [];
   if (injected.length === 0) return readScheduleFile(manifest);
-  return { faults: injected, recordedNs: recordedIn(manifest) };
+  return { faults: injected, recordedNs: readRecordedDuration(manifest) };
 }
 
-function ofClusterLog(path: string, text: string): ScheduleFile {
-  const faults = injectedIn(path, text);
-  if (faults.length === 0) throw malformed(path, 'none of the recorded faults was injected');
+function readClusterLog(path: string, text: string): ScheduleFile {
+  const faults = readInjectedFaults(path, text);
+  if (faults.length === 0)
+    throw invalidScheduleError(path, 'none of the recorded faults was injected');
   const manifest = join(dirname(path), 'manifest.json');
-  return { faults, recordedNs: existsSync(manifest) ? recordedIn(manifest) : undefined };
+  return { faults, recordedNs: existsSync(manifest) ? readRecordedDuration(manifest) : undefined };
 }
 
-function injectedIn(path: string, text?: string): readonly ScheduledFault[] {
+function readInjectedFaults(path: string, text?: string): readonly ScheduledFault[] {
   return parseClusterLog(path, text).flatMap((event) =>
     event.type === 'fault' && event.outcome === 'injected'
       ? [parseFault(event, `${path}, fault ${event.fault + 1}`)]
@@ -116,7 +122,7 @@ function injectedIn(path: string, text?: string): readonly ScheduledFault[] {
 }
 
 /** Reads the `--duration` of the recorded run from its manifest. */
-function recordedIn(manifest: string): number | undefined {
+function readRecordedDuration(manifest: string): number | undefined {
   try {
     const { config } = MANIFEST.parse(JSON.parse(readFileSync(manifest, 'utf8')));
     return parseDuration(config.duration);
@@ -126,14 +132,17 @@ function recordedIn(manifest: string): number | undefined {
   }
 }
 
-function ofJson(path: string, parsed: unknown): ScheduleFile {
-  if (!isRecord(parsed)) throw malformed(path, `expected ${FORMS}`);
+function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
+  if (!isRecord(parsed)) throw invalidScheduleError(path, `expected ${SCHEDULE_FORMATS}`);
   const { plan, faults, schema } = parsed;
-  if (isSimulated(parsed)) return ofSimulation(path, parsed.faults);
+  if (isSimulated(parsed)) return parseSimulatedFaults(path, parsed.faults);
   if (Array.isArray(plan))
     return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
-    throw malformed(path, `the file has neither "faults" nor "plan"; expected ${FORMS}`);
+    throw invalidScheduleError(
+      path,
+      `the file has neither "faults" nor "plan"; expected ${SCHEDULE_FORMATS}`,
+    );
   }
   // The output of `gong run --json` contains fault records and has its own schema version.
   const records = faults.filter((one) => isRecord(one) && one['outcome'] !== undefined);
@@ -143,12 +152,13 @@ function ofJson(path: string, parsed: unknown): ScheduleFile {
         ? [parseFault(one, `${path}, faults[${i}]`)]
         : [],
     );
-    if (injected.length === 0) throw malformed(path, 'none of the recorded faults was injected');
+    if (injected.length === 0)
+      throw invalidScheduleError(path, 'none of the recorded faults was injected');
     return { faults: injected, recordedNs: undefined };
   }
   if (schema !== 1) {
     const why = `"schema" is ${JSON.stringify(schema) ?? 'missing'}, but this Gong reads version 1`;
-    throw malformed(path, why);
+    throw invalidScheduleError(path, why);
   }
   const written = parseFaults(path, 'faults', faults);
   // A mistyped field in a hand-written file would otherwise be silently ignored.
@@ -157,22 +167,22 @@ function ofJson(path: string, parsed: unknown): ScheduleFile {
     const unknown = Object.keys(isRecord(one) ? one : {}).find((key) => !known.has(key));
     if (unknown === undefined) continue;
     const why = `unknown field; the fields of a fault are ${FIELDS.join(', ')}`;
-    throw malformed(`${path}, faults[${i}].${unknown}`, why);
+    throw invalidScheduleError(`${path}, faults[${i}].${unknown}`, why);
   }
   return { faults: written, recordedNs: undefined };
 }
 
 /** A schedule that `gong sim` wrote. Only its faults are used. */
-interface Simulated {
+interface SimulatedSchedule {
   readonly faults: readonly { readonly what: JsonRecord }[];
 }
 
-export function isSimulated(value: object): value is Simulated {
+export function isSimulated(value: object): value is SimulatedSchedule {
   const faults: unknown = 'faults' in value ? value.faults : undefined;
   return Array.isArray(faults) && faults.some((one) => isRecord(one) && isRecord(one['what']));
 }
 
-function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
+function parseSimulatedFaults(path: string, faults: SimulatedSchedule['faults']): ScheduleFile {
   // Dropping simulator-only faults would silently test a different scenario.
   const others = faults.flatMap(({ what: { type, fault } }, i) => {
     const kind = isRecord(fault) && typeof fault['type'] === 'string' ? ` (${fault['type']})` : '';
@@ -195,13 +205,13 @@ function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
 }
 
 function parseFaults(path: string, name: string, list: readonly unknown[]): ScheduledFault[] {
-  if (list.length === 0) throw malformed(path, `"${name}" is empty`);
+  if (list.length === 0) throw invalidScheduleError(path, `"${name}" is empty`);
   return list.map((one, i) => parseFault(one, `${path}, ${name}[${i}]`));
 }
 
 /** Parses one fault, whether it is hand-written, planned or recorded. */
-function parseFault(input: unknown, place: string): ScheduledFault {
-  if (!isRecord(input)) throw malformed(place, 'expected an object');
+function parseFault(input: unknown, location: string): ScheduledFault {
+  if (!isRecord(input)) throw invalidScheduleError(location, 'expected an object');
   const { at, atNs, duration, durationNs, resolved, seed } = input;
   const target = isRecord(resolved) ? resolved : input;
   const { data, error } = FAULT.safeParse({
@@ -213,11 +223,20 @@ function parseFault(input: unknown, place: string): ScheduledFault {
   });
   if (data === undefined) {
     const [issue] = error.issues;
-    throw malformed(`${place}.${String(issue?.path[0])}`, issue?.message ?? '');
+    throw invalidScheduleError(`${location}.${String(issue?.path[0])}`, issue?.message ?? '');
   }
   const { kind, shape, word, nodes: victims } = data;
   const times = { atNs: data.at, durationNs: data.duration };
-  return { place, kind, shape, ...times, seed: data.seed, word, victims, value: target['value'] };
+  return {
+    location,
+    kind,
+    shape,
+    ...times,
+    seed: data.seed,
+    word,
+    victims,
+    value: target['value'],
+  };
 }
 
 function isClusterLog(content: string): boolean {
@@ -233,13 +252,13 @@ function isRecord(value: unknown): value is JsonRecord {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function malformed(place: string, why: string, cause?: unknown): UserError {
+export function invalidScheduleError(location: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E122',
-    what: `invalid fault schedule: ${place}`,
+    what: `invalid fault schedule: ${location}`,
     why,
-    fix: `pass --schedule ${FORMS}`,
+    fix: `pass --schedule ${SCHEDULE_FORMATS}`,
     cause,
   });
 }

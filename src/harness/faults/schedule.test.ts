@@ -10,16 +10,16 @@ import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { readSchedule, type ScheduleRequest } from './schedule.ts';
 
-let place: string;
+let directory: string;
 beforeEach(() => {
-  place = mkdtempSync(join(tmpdir(), 'gong-schedule-'));
+  directory = mkdtempSync(join(tmpdir(), 'gong-schedule-'));
 });
-afterEach(() => rmSync(place, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId);
 
 function write(name: string, content: unknown): string {
-  const path = join(place, name);
+  const path = join(directory, name);
   writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content));
   return path;
 }
@@ -36,13 +36,14 @@ function read(path: string, change: Partial<ScheduleRequest> = {}): readonly Pla
   });
 }
 
-const byHand = (...faults: readonly unknown[]): string => write('hand.json', { schema: 1, faults });
+const writeSchedule = (...faults: readonly unknown[]): string =>
+  write('hand.json', { schema: 1, faults });
 const kill = { kind: 'kill', shape: 'one', at: '5s', duration: '2500ms' };
 
 describe('a hand-written schedule', () => {
   test('may name the nodes of a fault or leave the choice to its shape', () => {
     const plan = read(
-      byHand({ ...kill, at: 10_000_000_000 }, { ...kill, nodes: ['n2'], seed: 'mine' }),
+      writeSchedule({ ...kill, at: 10_000_000_000 }, { ...kill, nodes: ['n2'], seed: 'mine' }),
     );
     expect(plan).toEqual([
       {
@@ -69,9 +70,9 @@ describe('a hand-written schedule', () => {
       ['n4', 'n5'],
       ['n1', 'n2', 'n3'],
     ];
-    expect(read(byHand(cut))[0]?.resolved?.value).toEqual({ groups });
+    expect(read(writeSchedule(cut))[0]?.resolved?.value).toEqual({ groups });
     const value = { groups: [['n4'], ['n5'], ['n1', 'n2', 'n3']] };
-    expect(read(byHand({ ...cut, value }))[0]?.resolved?.value).toEqual(value);
+    expect(read(writeSchedule({ ...cut, value }))[0]?.resolved?.value).toEqual(value);
   });
 
   test('needs a value only for faults that a list of nodes does not fully define', () => {
@@ -80,7 +81,7 @@ describe('a hand-written schedule', () => {
     );
     const outcome = ({ nemesis, shape }: (typeof shapes)[number]): string => {
       try {
-        const path = byHand({ ...kill, kind: nemesis.kind, shape, nodes: ['n1', 'n3'] });
+        const path = writeSchedule({ ...kill, kind: nemesis.kind, shape, nodes: ['n1', 'n3'] });
         const { resolved } = defined(read(path)[0], 'there is one fault');
         const links = resolved === undefined ? [] : nemesis.links?.(resolved);
         return `hits ${resolved?.victims.join()}${links?.length === 0 ? ' and no link' : ''}`;
@@ -90,29 +91,29 @@ describe('a hand-written schedule', () => {
     };
     const outcomes = Map.groupBy(shapes, outcome);
     expect([...outcomes.keys()].toSorted()).toEqual(['GONG-E122', 'hits n1,n3']);
-    const asked = outcomes.get('GONG-E122')?.map(({ name }) => name);
+    const needingValue = outcomes.get('GONG-E122')?.map(({ name }) => name);
     const partial = ['ring', 'bridge', 'one-way'].map((shape) => `partition:${shape}`);
     const changes = ['add', 'remove', 'remove-leader', 'replace', 'several'];
-    expect(asked).toEqual([...partial, ...changes.map((shape) => `membership:${shape}`)]);
+    expect(needingValue).toEqual([...partial, ...changes.map((shape) => `membership:${shape}`)]);
   });
 
   test('must list the new members of a membership fault, and may name only existing spare nodes', () => {
     const value = { changes: [['n1', 'n2', 'n3', 'n6']] };
     const add = { ...kill, kind: 'membership', shape: 'add', nodes: ['n6'], value };
-    const refusal = (change: object, given: Partial<ScheduleRequest> = {}): string => {
+    const catchScheduleError = (change: object, given: Partial<ScheduleRequest> = {}): string => {
       try {
-        return String(read(byHand({ ...add, ...change }), given)[0]?.resolved?.victims);
+        return String(read(writeSchedule({ ...add, ...change }), given)[0]?.resolved?.victims);
       } catch (error) {
         return error instanceof UserError ? `${error.code} ${error.why}` : String(error);
       }
     };
     const more = { nodes: [...nodes, nodeId('n6')], spares: 1 };
-    expect(refusal({}, more)).toBe('n6');
-    expect(refusal({})).toContain('GONG-E125');
-    expect(refusal({ nodes: ['n2'] })).toContain('GONG-E125');
-    expect(refusal({ value: { changes: [] } }, more)).toContain('"changes"');
-    expect(refusal({ value: undefined, nodes: undefined }, more)).toBe('undefined');
-    expect(refusal({ value: undefined, nodes: undefined })).toContain(
+    expect(catchScheduleError({}, more)).toBe('n6');
+    expect(catchScheduleError({})).toContain('GONG-E125');
+    expect(catchScheduleError({ nodes: ['n2'] })).toContain('GONG-E125');
+    expect(catchScheduleError({ value: { changes: [] } }, more)).toContain('"changes"');
+    expect(catchScheduleError({ value: undefined, nodes: undefined }, more)).toBe('undefined');
+    expect(catchScheduleError({ value: undefined, nodes: undefined })).toContain(
       'GONG-E124 this fault needs at least 1',
     );
   });
@@ -155,16 +156,16 @@ describe('a schedule from a recorded run', () => {
     (form) => {
       write('manifest.json', manifest);
       const log = write('cluster.jsonl', event({ ...record }) + skipped);
-      expect(read(form === 'directory' ? place : log)).toMatchObject([repeated]);
+      expect(read(form === 'directory' ? directory : log)).toMatchObject([repeated]);
     },
   );
 
   test('repeats the planned faults when none was injected or the manifest is named', () => {
     const path = write('manifest.json', manifest);
     expect(read(path)).toEqual([planned]);
-    expect(read(place)).toEqual([planned]);
+    expect(read(directory)).toEqual([planned]);
     write('cluster.jsonl', skipped);
-    expect(read(place)).toEqual([planned]);
+    expect(read(directory)).toEqual([planned]);
   });
 
   test('can also be read from the output of a dry run or of --json', () => {
@@ -177,7 +178,7 @@ describe('a schedule from a recorded run', () => {
   test('keeps the nodes and values of a plan that was itself a schedule', () => {
     const path = write('manifest.json', {
       ...manifest,
-      plan: read(byHand({ ...kill, nodes: ['n2'] })),
+      plan: read(writeSchedule({ ...kill, nodes: ['n2'] })),
     });
     expect(read(path)[0]?.resolved).toMatchObject({ victims: ['n2'], value: { nodes: ['n2'] } });
   });
@@ -185,12 +186,12 @@ describe('a schedule from a recorded run', () => {
   test('fits into the original duration, even if the recorded faults were held longer', () => {
     write('manifest.json', manifest);
     write('cluster.jsonl', event({ ...record, atNs: 19 * SECOND, durationNs: 4 * SECOND }));
-    expect(read(place, { durationNs: 20 * SECOND })).toHaveLength(1);
-    expect(() => read(place, { durationNs: 19 * SECOND })).toThrow(UserError);
+    expect(read(directory, { durationNs: 20 * SECOND })).toHaveLength(1);
+    expect(() => read(directory, { durationNs: 19 * SECOND })).toThrow(UserError);
   });
 });
 
-function refusal(path: string, change: Partial<ScheduleRequest> = {}): UserError {
+function catchScheduleError(path: string, change: Partial<ScheduleRequest> = {}): UserError {
   try {
     read(path, change);
   } catch (error) {
@@ -268,7 +269,7 @@ test.each<[string, unknown, string, RegExp]>([
 ])(
   'a scheduled fault with %s is rejected, and the error names its location',
   (_, fault, code, what) => {
-    expect(refusal(byHand(fault))).toMatchObject({
+    expect(catchScheduleError(writeSchedule(fault))).toMatchObject({
       kind: 'usage',
       code,
       message: expect.stringMatching(what),
@@ -279,9 +280,9 @@ test.each<[string, unknown, string, RegExp]>([
 test('a scheduled script fault is rejected unless its value has a string seed', () => {
   const fault = { ...kill, kind: 'exec', shape: './cut.sh', nodes: [] };
   const hooks = { capabilities: new Set(['hooks'] as const) };
-  expect(read(byHand({ ...fault, value: { seed: '5' } }), hooks)).toHaveLength(1);
+  expect(read(writeSchedule({ ...fault, value: { seed: '5' } }), hooks)).toHaveLength(1);
   for (const value of [{ seed: 5 }, {}, 'start']) {
-    expect(() => read(byHand({ ...fault, value }), hooks)).toThrow(
+    expect(() => read(writeSchedule({ ...fault, value }), hooks)).toThrow(
       expect.objectContaining({ code: 'GONG-E122', message: expect.stringContaining('.value') }),
     );
   }
@@ -290,12 +291,12 @@ test('a scheduled script fault is rejected unless its value has a string seed', 
 test('a partition recorded with fewer nodes is rejected because it no longer isolates its victim', () => {
   const value = { groups: [['n1'], ['n2', 'n3']] };
   const fault = { ...kill, kind: 'partition', shape: 'leader', nodes: ['n1'], value };
-  expect(refusal(byHand(fault)).why).toMatch(/^n1 .* reach n2/);
-  expect(read(byHand(fault), { nodes: nodes.slice(0, 3) })).toHaveLength(1);
+  expect(catchScheduleError(writeSchedule(fault)).why).toMatch(/^n1 .* reach n2/);
+  expect(read(writeSchedule(fault), { nodes: nodes.slice(0, 3) })).toHaveLength(1);
 });
 
 test.each<[string, () => string, RegExp]>([
-  ['does not exist', () => join(place, 'none.json'), /ENOENT/],
+  ['does not exist', () => join(directory, 'none.json'), /ENOENT/],
   ['is not valid JSON', () => write('x.json', '{"schema":1,\n"faults":[}'), /JSON/],
   ['is a list', () => write('x.json', []), /^expected a run directory/],
   [
@@ -309,27 +310,27 @@ test.each<[string, () => string, RegExp]>([
     () => write('x.json', { schema: 2, faults: [kill] }),
     /"schema" is 2/,
   ],
-  ['has an empty list of faults', () => byHand(), /"faults" is empty/],
+  ['has an empty list of faults', () => writeSchedule(), /"faults" is empty/],
   ['is a log without injected faults', () => write('c.jsonl', skipped + skipped), /was injected/],
-  ['is a directory without a run', () => place, /no manifest/],
+  ['is a directory without a run', () => directory, /no manifest/],
 ])('a schedule file that %s is rejected with the reason', (_, make, why) => {
   const path = make();
-  const error = refusal(path);
+  const error = catchScheduleError(path);
   expect(error).toMatchObject({ code: 'GONG-E122', why: expect.stringMatching(why) });
   expect(error.message).toContain(path);
 });
 
 test('a damaged line of a cluster log is rejected with its line number', () => {
   const path = write('cluster.jsonl', `${event(record)}{"time":1\n`);
-  expect(refusal(path)).toMatchObject({
+  expect(catchScheduleError(path)).toMatchObject({
     code: 'GONG-E044',
     message: expect.stringMatching(/line 2/),
   });
 });
 
 test('overlapping scheduled faults are rejected, but one may start exactly when the other heals', () => {
-  const next = (at: string) => byHand({ ...kill, at }, kill);
-  expect(refusal(next('7s'))).toMatchObject({
+  const next = (at: string) => writeSchedule({ ...kill, at }, kill);
+  expect(catchScheduleError(next('7s'))).toMatchObject({
     code: 'GONG-E127',
     message: expect.stringMatching(/faults\[0\] starts while .*faults\[1\] is active/),
   });
@@ -337,8 +338,8 @@ test('overlapping scheduled faults are rejected, but one may start exactly when 
 });
 
 test('a duration that is too short for the schedule is rejected, and the suggested duration suffices', () => {
-  const path = byHand({ ...kill, at: '28s' });
-  const error = refusal(path);
+  const path = writeSchedule({ ...kill, at: '28s' });
+  const error = catchScheduleError(path);
   expect(error).toMatchObject({ code: 'GONG-E126' });
   const seconds = Number(/--duration ([\d.]+)s/.exec(error.fix)?.[1]);
   expect(read(path, { durationNs: seconds * SECOND })).toHaveLength(1);
@@ -346,9 +347,11 @@ test('a duration that is too short for the schedule is rejected, and the suggest
 
 test('a scheduled fault is rejected if the cluster does not support it or has too few nodes', () => {
   const capabilities = new Set(['links'] as const);
-  expect(refusal(byHand(kill), { capabilities })).toMatchObject({ code: 'GONG-E124' });
-  const cut = byHand({ ...kill, kind: 'partition' });
-  expect(refusal(cut, { nodes: nodes.slice(0, 2) })).toMatchObject({
+  expect(catchScheduleError(writeSchedule(kill), { capabilities })).toMatchObject({
+    code: 'GONG-E124',
+  });
+  const cut = writeSchedule({ ...kill, kind: 'partition' });
+  expect(catchScheduleError(cut, { nodes: nodes.slice(0, 2) })).toMatchObject({
     code: 'GONG-E124',
     fix: 'pass --nodes 3',
   });

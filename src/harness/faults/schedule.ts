@@ -7,13 +7,13 @@ import type {
   ResolvedFault,
 } from '../../contracts/nemesis.ts';
 import { InvariantError } from '../../lib/assert.ts';
-import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { openPaths } from './open-paths.ts';
+import { computeReachability } from './open-paths.ts';
 import { RECOVERY_NS } from './plan.ts';
-import { malformed, readScheduleFile, type ScheduledFault } from './schedule-file.ts';
-import { shapeOf, whereDone, faultUsageError } from './selection.ts';
+import { invalidScheduleError, readScheduleFile, type ScheduledFault } from './schedule-file.ts';
+import { findShape, suggestSupportedCluster, faultUsageError } from './selection.ts';
 
 export interface ScheduleRequest {
   /** The path of a run directory, one of its files, a plan, or a hand-written schedule. */
@@ -39,31 +39,35 @@ export interface ScheduleRequest {
 export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] {
   const { faults, recordedNs } = readScheduleFile(request.path);
   const inOrder = faults.toSorted((a, b) => a.atNs - b.atNs);
-  const plan = inOrder.map((fault, i) => planned(fault, i, request));
+  const plan = inOrder.map((fault, i) => planScheduledFault(fault, i, request));
   for (const [i, next] of inOrder.entries()) {
     const before = inOrder[i - 1];
     if (before !== undefined && before.atNs + before.durationNs > next.atNs) {
-      throw overlap(before, next);
+      throw overlapError(before, next);
     }
   }
   // Extended faults can outlast the recorded --duration, which must still suffice for a replay.
   const endNs = Math.max(...plan.map(({ atNs, durationNs }) => atNs + durationNs)) + RECOVERY_NS;
   const leastNs = Math.min(endNs, recordedNs ?? Infinity);
-  if (request.durationNs < leastNs) throw tooShort(request, leastNs);
+  if (request.durationNs < leastNs) throw durationTooShortError(request, leastNs);
   return plan;
 }
 
 /** The nemesis, shape and seed of a scheduled fault. */
-interface Known {
+interface FaultDefinition {
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
   readonly seed: string;
 }
 
-function planned(fault: ScheduledFault, position: number, request: ScheduleRequest): PlannedFault {
+function planScheduledFault(
+  fault: ScheduledFault,
+  position: number,
+  request: ScheduleRequest,
+): PlannedFault {
   const { kind, shape, atNs, durationNs, word } = fault;
-  const nemesis = knownNemesis(fault, request);
-  const known = knownShape(fault, nemesis);
+  const nemesis = requireNemesis(fault, request);
+  const known = requireShape(fault, nemesis);
   const seed = fault.seed ?? `${request.seed}/schedule/${position}`;
   const resolved = resolve(fault, { nemesis, shape: known, seed }, request.nodes);
   const { nodes, spares = 0 } = request;
@@ -71,14 +75,14 @@ function planned(fault: ScheduledFault, position: number, request: ScheduleReque
   const { nodesMin, sparesMin = 0 } = known;
   if (resolved === undefined && sparesMin > spares) {
     throw faultUsageError('GONG-E124', {
-      what: `${fault.place}: too few spare nodes (${spares}) for ${kind}:${shape}`,
+      what: `${fault.location}: too few spare nodes (${spares}) for ${kind}:${shape}`,
       why: `this fault needs at least ${sparesMin}`,
       fix: `pass --spares ${sparesMin}`,
     });
   }
   if (resolved === undefined && nodesMin > length) {
     throw faultUsageError('GONG-E124', {
-      what: `${fault.place}: too few nodes (${length}) for ${kind}:${shape}`,
+      what: `${fault.location}: too few nodes (${length}) for ${kind}:${shape}`,
       why: `this fault needs at least ${nodesMin}`,
       fix: `pass --nodes ${nodesMin}`,
     });
@@ -94,30 +98,30 @@ function planned(fault: ScheduledFault, position: number, request: ScheduleReque
   };
 }
 
-function knownNemesis({ kind, place }: ScheduledFault, request: ScheduleRequest): Nemesis {
+function requireNemesis({ kind, location }: ScheduledFault, request: ScheduleRequest): Nemesis {
   const nemesis = request.nemeses.get(kind);
   if (nemesis === undefined) {
     throw faultUsageError('GONG-E123', {
-      what: `${place}.kind: unknown fault kind ${JSON.stringify(kind)}`,
+      what: `${location}.kind: unknown fault kind ${JSON.stringify(kind)}`,
       why: `the fault kinds are ${[...request.nemeses.keys()].join(', ')}`,
       fix: 'run gong nemeses for a description of each kind',
     });
   }
   if (!request.capabilities.has(nemesis.requires)) {
     throw faultUsageError('GONG-E124', {
-      what: `${place}: this cluster does not support ${kind} faults`,
+      what: `${location}: this cluster does not support ${kind} faults`,
       why: `the cluster lacks the capability ${nemesis.requires}`,
-      fix: whereDone(nemesis, `the fault`),
+      fix: suggestSupportedCluster(nemesis, `the fault`),
     });
   }
   return nemesis;
 }
 
-function knownShape({ kind, shape, place }: ScheduledFault, nemesis: Nemesis): NemesisShape {
-  const known = shapeOf(nemesis, shape);
+function requireShape({ kind, shape, location }: ScheduledFault, nemesis: Nemesis): NemesisShape {
+  const known = findShape(nemesis, shape);
   if (known !== undefined) return known;
   throw faultUsageError('GONG-E123', {
-    what: `${place}.shape: ${kind} has no shape ${JSON.stringify(shape)}`,
+    what: `${location}.shape: ${kind} has no shape ${JSON.stringify(shape)}`,
     why: `the shapes of ${kind} are ${nemesis.shapes.map((one) => one.shape).join(', ')}`,
     fix: `run gong nemeses ${kind} for a description of each shape`,
   });
@@ -125,60 +129,64 @@ function knownShape({ kind, shape, place }: ScheduledFault, nemesis: Nemesis): N
 
 /** Returns the victims and value from the file, or undefined if the shape chooses them. */
 function resolve(
-  { place, kind, victims: named, value: given }: ScheduledFault,
-  { nemesis, shape, seed }: Known,
+  { location, kind, victims: named, value: given }: ScheduledFault,
+  { nemesis, shape, seed }: FaultDefinition,
   nodes: readonly NodeId[],
 ): ResolvedFault | undefined {
   if (named === undefined) {
     if (given === undefined) return undefined;
     const why = 'a fault with a "value" must list its "nodes"';
-    throw malformed(`${place}.nodes`, why);
+    throw invalidScheduleError(`${location}.nodes`, why);
   }
   const victims = [...new Set(named)].map((name) => nodeId(name));
-  refuseStrangers(victims, nodes, `${place}.nodes`);
+  requireKnownNodes(victims, nodes, `${location}.nodes`);
   // A script may choose its own victims.
   if (victims.length === 0 && (given === undefined || nemesis.requires !== 'hooks')) {
     const why =
       'the list is empty; omit both "nodes" and "value" to let the shape choose the victims';
-    throw malformed(`${place}.nodes`, why);
+    throw invalidScheduleError(`${location}.nodes`, why);
   }
   const value = given ?? shape.valueOn?.(victims, nodes, makeRandom(seed));
   if (value === undefined) {
-    throw malformed(
-      `${place}.value`,
+    throw invalidScheduleError(
+      `${location}.value`,
       `${kind}:${shape.shape} needs a "value" in addition to its nodes; copy one from the ` +
         'cluster.jsonl of a run with this fault',
     );
   }
   const resolved = { victims, leader: undefined, value };
-  const links = linksOf(nemesis, resolved, place);
-  refuseStrangers(nemesis.named?.(resolved) ?? [], nodes, `${place}.value`);
+  const links = readAffectedLinks(nemesis, resolved, location);
+  requireKnownNodes(nemesis.named?.(resolved) ?? [], nodes, `${location}.value`);
   if (links === undefined) return resolved;
   const ends = links.flatMap(({ from, to }) => [from, to]);
-  refuseStrangers(ends, nodes, `${place}.value`);
+  requireKnownNodes(ends, nodes, `${location}.value`);
   const untouched = victims.filter((victim) => !ends.includes(victim));
   if (untouched.length > 0) {
-    throw malformed(
-      `${place}.value`,
+    throw invalidScheduleError(
+      `${location}.value`,
       `the value does not affect the victims ${untouched.join(', ')}`,
     );
   }
   const isCutOff = shape.evidence.some((one) => one.isOfCut === true && one.service === 'gone');
-  if (isCutOff) refuseWayOut(resolved, { links, nodes, place });
+  if (isCutOff) requireIsolation(resolved, { links, nodes, location });
   return resolved;
 }
 
 /** Rejects a partition that tests nothing because a victim can still reach other nodes. */
-function refuseWayOut(
+function requireIsolation(
   { victims }: ResolvedFault,
-  { links, nodes, place }: { links: readonly Link[]; nodes: readonly NodeId[]; place: string },
+  {
+    links,
+    nodes,
+    location,
+  }: { links: readonly Link[]; nodes: readonly NodeId[]; location: string },
 ): void {
-  const reaches = openPaths(nodes, links);
+  const reaches = computeReachability(nodes, links);
   for (const victim of victims) {
     const other = nodes.find((node) => !victims.includes(node) && reaches(victim, node));
     if (other === undefined) continue;
-    throw malformed(
-      `${place}.value`,
+    throw invalidScheduleError(
+      `${location}.value`,
       `${victim} should be isolated but can still reach ${other}; list every node of this run ` +
         'in the groups, or choose a partial partition such as bridge',
     );
@@ -186,45 +194,50 @@ function refuseWayOut(
 }
 
 /** Returns the links that the fault affects. Throws if the nemesis rejects the fault's value. */
-function linksOf(
+function readAffectedLinks(
   nemesis: Nemesis,
   resolved: ResolvedFault,
-  place: string,
+  location: string,
 ): readonly Link[] | undefined {
   try {
     nemesis.check?.(resolved);
     return nemesis.links?.(resolved);
   } catch (error) {
     if (error instanceof UserError) {
-      throw malformed(`${place}.value`, `${error.message}: ${error.why}`, error);
+      throw invalidScheduleError(`${location}.value`, `${error.message}: ${error.why}`, error);
     }
-    if (error instanceof InvariantError) throw malformed(`${place}.value`, error.message, error);
+    if (error instanceof InvariantError)
+      throw invalidScheduleError(`${location}.value`, error.message, error);
     throw error;
   }
 }
 
-function refuseStrangers(named: readonly NodeId[], nodes: readonly NodeId[], place: string): void {
-  const strangers = [...new Set(named)].filter((node) => !nodes.includes(node));
-  if (strangers.length === 0) return;
+function requireKnownNodes(
+  named: readonly NodeId[],
+  nodes: readonly NodeId[],
+  location: string,
+): void {
+  const unknownNodes = [...new Set(named)].filter((node) => !nodes.includes(node));
+  if (unknownNodes.length === 0) return;
   throw faultUsageError('GONG-E125', {
-    what: `${place} names unknown nodes: ${strangers.join(', ')}`,
+    what: `${location} names unknown nodes: ${unknownNodes.join(', ')}`,
     why: `the nodes of this run are ${nodes.join(', ')}`,
     fix: 'increase --nodes, or change the nodes in the schedule',
   });
 }
 
-function overlap(before: ScheduledFault, next: ScheduledFault): UserError {
+function overlapError(before: ScheduledFault, next: ScheduledFault): UserError {
   return faultUsageError('GONG-E127', {
-    what: `${next.place} starts while ${before.place} is active`,
+    what: `${next.location} starts while ${before.location} is active`,
     why:
-      `the first fault heals at ${formatInstant(before.atNs + before.durationNs)} and the ` +
-      `second starts at ${formatInstant(next.atNs)}; the effects of overlapping faults cannot ` +
+      `the first fault heals at ${formatTimestamp(before.atNs + before.durationNs)} and the ` +
+      `second starts at ${formatTimestamp(next.atNs)}; the effects of overlapping faults cannot ` +
       'be told apart',
     fix: 'start the second fault after the first has healed',
   });
 }
 
-function tooShort({ durationNs, path }: ScheduleRequest, leastNs: number): UserError {
+function durationTooShortError({ durationNs, path }: ScheduleRequest, leastNs: number): UserError {
   const least = Math.ceil(leastNs / (SECOND / 10)) / 10;
   return faultUsageError('GONG-E126', {
     what: `${formatDuration(durationNs)} is too short for the schedule ${path}`,

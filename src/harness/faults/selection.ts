@@ -4,8 +4,8 @@ import { UserError } from '../../lib/user-error.ts';
 import { plural } from '../../lib/text.ts';
 
 /** One comma-separated entry of `--nemesis`. */
-export interface Selection {
-  readonly word: string;
+export interface NemesisSelection {
+  readonly spec: string;
   readonly nemesis: Nemesis;
   /** The shape that the entry names, or else all shapes that the node count allows. */
   readonly shapes: readonly NemesisShape[];
@@ -13,7 +13,7 @@ export interface Selection {
 
 export interface SelectionRequest {
   /** The value of `--nemesis`, such as `partition,kill:leader`; empty or `none` for no faults. */
-  readonly words: string;
+  readonly specs: string;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly capabilities: ReadonlySet<Capability>;
   readonly nodes: number;
@@ -27,17 +27,18 @@ export interface SelectionRequest {
  * @throws UserError (`usage`): GONG-E021 for an unknown kind, GONG-E023 for an unknown shape,
  *   GONG-E024 for a fault that this cluster does not support or is too small for
  */
-export function selectNemeses(request: SelectionRequest): readonly Selection[] {
-  const words = request.words.split(',').map((word) => word.trim());
-  const named = words.filter((word) => word !== '' && word !== 'none');
-  return [...new Set(named)].map((word) => select(word, request));
+export function selectNemeses(request: SelectionRequest): readonly NemesisSelection[] {
+  const specs = request.specs.split(',').map((spec) => spec.trim());
+  const named = specs.filter((spec) => spec !== '' && spec !== 'none');
+  return [...new Set(named)].map((spec) => select(spec, request));
 }
 
-const IN_CONTAINERS: readonly Capability[] = ['disks', 'loss', 'resources'];
+const DOCKER_ONLY_CAPABILITIES: readonly Capability[] = ['disks', 'loss', 'resources'];
 
 /** Returns the fix to suggest if the cluster does not support this kind of fault. */
-export function whereDone({ requires }: Nemesis, kind: string): string {
-  if (IN_CONTAINERS.includes(requires)) return `remove ${kind}, or pass --cluster docker`;
+export function suggestSupportedCluster({ requires }: Nemesis, kind: string): string {
+  if (DOCKER_ONLY_CAPABILITIES.includes(requires))
+    return `remove ${kind}, or pass --cluster docker`;
   if (requires === 'clocks') {
     return (
       `remove ${kind}, or pass --cluster docker with a target that reads the time through ` +
@@ -50,18 +51,18 @@ export function whereDone({ requires }: Nemesis, kind: string): string {
     : `remove ${kind}, or pass --cluster local`;
 }
 
-export function shapeOf(nemesis: Nemesis, shape: string): NemesisShape | undefined {
+export function findShape(nemesis: Nemesis, shape: string): NemesisShape | undefined {
   return nemesis.shapes.find((one) => one.shape === shape) ?? nemesis.shapeNamed?.(shape);
 }
 
 function select(
-  word: string,
+  spec: string,
   { nemeses, capabilities, nodes, spares = 0 }: SelectionRequest,
-): Selection {
+): NemesisSelection {
   // Split at the first colon only: the shape may be the path of a script.
-  const colon = word.indexOf(':');
-  const kind = colon < 0 ? word : word.slice(0, colon);
-  const shape = colon < 0 ? undefined : word.slice(colon + 1);
+  const colon = spec.indexOf(':');
+  const kind = colon < 0 ? spec : spec.slice(0, colon);
+  const shape = colon < 0 ? undefined : spec.slice(colon + 1);
   const nemesis = nemeses.get(kind);
   if (nemesis === undefined) {
     throw faultUsageError('GONG-E021', {
@@ -74,39 +75,42 @@ function select(
     throw faultUsageError('GONG-E024', {
       what: `this cluster does not support ${kind} faults`,
       why: `the cluster lacks the capability ${nemesis.requires}`,
-      fix: whereDone(nemesis, kind),
+      fix: suggestSupportedCluster(nemesis, kind),
     });
   }
   const shapes =
     shape === undefined
       ? nemesis.shapes.filter(({ isOnlyByName }) => isOnlyByName !== true)
       : named(nemesis, shape);
-  if (shapes.length === 0) throw noShape(nemesis, shape);
-  const fitting = shapes.filter((one) => one.nodesMin <= nodes);
-  if (fitting.length === 0) {
+  if (shapes.length === 0) throw unknownShapeError(nemesis, shape);
+  const compatible = shapes.filter((one) => one.nodesMin <= nodes);
+  if (compatible.length === 0) {
     const nodesMin = Math.min(...shapes.map((one) => one.nodesMin));
     throw faultUsageError('GONG-E024', {
-      what: `${word} cannot be injected with ${plural(nodes, 'node')}`,
+      what: `${spec} cannot be injected with ${plural(nodes, 'node')}`,
       why: `this fault needs at least ${nodesMin} nodes`,
-      fix: `pass --nodes ${nodesMin}, or remove ${word}`,
+      fix: `pass --nodes ${nodesMin}, or remove ${spec}`,
     });
   }
-  const possible = fitting.filter(({ sparesMin = 0 }) => sparesMin <= spares);
-  if (possible.length > 0) return { word, nemesis, shapes: possible };
-  const sparesMin = Math.min(...fitting.map((one) => one.sparesMin ?? 0));
+  const possible = compatible.filter(({ sparesMin = 0 }) => sparesMin <= spares);
+  if (possible.length > 0) return { spec, nemesis, shapes: possible };
+  const sparesMin = Math.min(...compatible.map((one) => one.sparesMin ?? 0));
   throw faultUsageError('GONG-E024', {
-    what: `${word} cannot be injected with ${plural(spares, 'spare node')}`,
+    what: `${spec} cannot be injected with ${plural(spares, 'spare node')}`,
     why: `this fault adds spare nodes to the cluster and needs at least ${sparesMin}`,
-    fix: `pass --spares ${sparesMin}, or remove ${word}`,
+    fix: `pass --spares ${sparesMin}, or remove ${spec}`,
   });
 }
 
 function named(nemesis: Nemesis, shape: string): readonly NemesisShape[] {
-  const found = shape === '' ? undefined : shapeOf(nemesis, shape);
+  const found = shape === '' ? undefined : findShape(nemesis, shape);
   return found === undefined ? [] : [found];
 }
 
-function noShape({ kind, shapes, ...nemesis }: Nemesis, shape: string | undefined): UserError {
+function unknownShapeError(
+  { kind, shapes, ...nemesis }: Nemesis,
+  shape: string | undefined,
+): UserError {
   if (nemesis.shapeNamed !== undefined && shapes.length === 0) {
     return faultUsageError('GONG-E023', {
       what: `${kind} needs a script to run`,
@@ -124,7 +128,7 @@ function noShape({ kind, shapes, ...nemesis }: Nemesis, shape: string | undefine
 
 export function faultUsageError(
   code: string,
-  parts: { what: string; why: string; fix: string },
+  fields: { what: string; why: string; fix: string },
 ): UserError {
-  return new UserError({ kind: 'usage', code, ...parts });
+  return new UserError({ kind: 'usage', code, ...fields });
 }

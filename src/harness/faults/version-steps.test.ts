@@ -7,7 +7,7 @@ import { planFaults } from './plan.ts';
 import {
   assignNodes,
   isVersionStep,
-  meetsMixedVersions,
+  hasFaultDuringMixedVersions,
   spreadVersionSteps,
 } from './version-steps.ts';
 
@@ -17,8 +17,8 @@ const runs = fc.record({
   seconds: fc.integer({ min: 20, max: 300 }),
 });
 
-function planned(words: string, run: { seed: string; nodes: number; seconds: number }) {
-  const request = { ...run, words, nemeses, durationNs: run.seconds * SECOND };
+function buildUpgradePlan(specs: string, run: { seed: string; nodes: number; seconds: number }) {
+  const request = { ...run, specs, nemeses, durationNs: run.seconds * SECOND };
   const capabilities = new Set(['restarts', 'links'] as const);
   const drawn = planFaults({ ...request, capabilities, intervalNs: 5 * SECOND });
   const names = Array.from({ length: run.nodes }, (_, i) => nodeId(`n${i + 1}`));
@@ -30,7 +30,7 @@ function planned(words: string, run: { seed: string; nodes: number; seconds: num
 test('a rolling upgrade changes every node once, n1 last, and leaves other faults unchanged', () => {
   fc.assert(
     fc.property(runs, (run) => {
-      const { drawn, plan, names, changes } = planned('rolling:upgrade,partition', run);
+      const { drawn, plan, names, changes } = buildUpgradePlan('rolling:upgrade,partition', run);
       expect(changes).toEqual(names.toReversed().map((node) => ['upgrade', node]));
       const others = drawn.filter((one) => !isVersionStep(one));
       expect(plan.filter((one) => !isVersionStep(one))).toEqual(others);
@@ -41,7 +41,10 @@ test('a rolling upgrade changes every node once, n1 last, and leaves other fault
 test('a plan with both an upgrade and a downgrade upgrades all nodes before it downgrades any', () => {
   fc.assert(
     fc.property(runs, (run) => {
-      const { names, changes } = planned('rolling:downgrade,partition,rolling:upgrade', run);
+      const { names, changes } = buildUpgradePlan(
+        'rolling:downgrade,partition,rolling:upgrade',
+        run,
+      );
       expect(changes).toEqual([
         ...names.toReversed().map((node) => ['upgrade', node]),
         ...names.map((node) => ['downgrade', node]),
@@ -53,24 +56,28 @@ test('a plan with both an upgrade and a downgrade upgrades all nodes before it d
 test('a one-minute upgrade run has a partition while versions are mixed', () => {
   fc.assert(
     fc.property(runs, (run) => {
-      const { plan } = planned('rolling:upgrade,partition', { ...run, seconds: 60 });
-      expect(meetsMixedVersions(plan)).toBe(true);
+      const { plan } = buildUpgradePlan('rolling:upgrade,partition', { ...run, seconds: 60 });
+      expect(hasFaultDuringMixedVersions(plan)).toBe(true);
     }),
   );
 });
 
 test('no fault occurs during mixed versions if one step upgrades all nodes', () => {
-  const { plan } = planned('rolling:upgrade,partition', { seed: '1', nodes: 3, seconds: 12 });
-  expect(meetsMixedVersions(plan)).toBe(false);
+  const { plan } = buildUpgradePlan('rolling:upgrade,partition', {
+    seed: '1',
+    nodes: 3,
+    seconds: 12,
+  });
+  expect(hasFaultDuringMixedVersions(plan)).toBe(false);
 });
 
 test('a plan that is repeated from its manifest gives each step the same nodes', () => {
-  const { plan, names } = planned('rolling:upgrade', { seed: '1', nodes: 5, seconds: 30 });
+  const { plan, names } = buildUpgradePlan('rolling:upgrade', { seed: '1', nodes: 5, seconds: 30 });
   const read = plan.map(({ assigned: _assigned, ...fault }) => fault);
   expect(assignNodes(read, names)).toEqual(plan);
 });
 
 test('--nemesis rolling without a shape changes no version', () => {
-  const { drawn } = planned('rolling', { seed: '1', nodes: 3, seconds: 100 });
+  const { drawn } = buildUpgradePlan('rolling', { seed: '1', nodes: 3, seconds: 100 });
   expect(new Set(drawn.map(({ shape }) => shape))).toEqual(new Set(['stop', 'kill']));
 });

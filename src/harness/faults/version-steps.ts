@@ -59,7 +59,7 @@ export function assignNodes(
 }
 
 /** Returns whether another fault occurs between two version steps in the same direction. */
-export function meetsMixedVersions(plan: readonly PlannedFault[]): boolean {
+export function hasFaultDuringMixedVersions(plan: readonly PlannedFault[]): boolean {
   const steps = plan.filter(isVersionStep);
   return steps.some((step, i) => {
     const next = steps[i + 1];

@@ -9,7 +9,7 @@ const ok = (servedBy: string): Completion => ({ type: 'ok', value: null, servedB
 const info: Completion = { type: 'info', error: 'timeout' };
 
 /** Counts one operation on n1 during a fault that hits n1 from 1,000 ms on. */
-function counted(operation: {
+function countOneOperation(operation: {
   readonly healedMs?: number;
   readonly invokedMs: number;
   readonly completedMs: number;
@@ -35,14 +35,14 @@ function counted(operation: {
 
 test('a response from across a partition counts as leaked before the heal and as delayed after it', () => {
   const sent = { invokedMs: 1_100, completedMs: 1_110 };
-  expect(counted({ ...sent, completion: ok('n2') })).toEqual({
+  expect(countOneOperation({ ...sent, completion: ok('n2') })).toEqual({
     ok: 1,
     servedElsewhere: 1,
     leaked: 1,
     answered: 1,
   });
-  expect(counted({ ...sent, completion: ok('n1') })).toEqual({ ok: 1, answered: 1 });
-  expect(counted({ ...sent, completedMs: 2_010, completion: ok('n2') })).toEqual({
+  expect(countOneOperation({ ...sent, completion: ok('n1') })).toEqual({ ok: 1, answered: 1 });
+  expect(countOneOperation({ ...sent, completedMs: 2_010, completion: ok('n2') })).toEqual({
     ok: 1,
     servedElsewhere: 1,
     delayed: 1,
@@ -51,20 +51,26 @@ test('a response from across a partition counts as leaked before the heal and as
 
 test('an operation sent just before the heal does not count as delayed', () => {
   const late = { invokedMs: 1_999, completedMs: 2_010, completion: ok('n2') };
-  expect(counted(late)).toEqual({ ok: 1, servedElsewhere: 1 });
+  expect(countOneOperation(late)).toEqual({ ok: 1, servedElsewhere: 1 });
 });
 
 test('an operation sent before the fault counts as delayed when it had to wait for the heal', () => {
   const early = { invokedMs: 995, completion: ok('n2') };
-  expect(counted({ ...early, completedMs: 1_010 })).toEqual({});
-  expect(counted({ ...early, completedMs: 2_010 })).toEqual({ delayed: 1 });
-  expect(counted({ ...early, healedMs: 1_040, completedMs: 1_050 })).toEqual({ delayed: 1 });
+  expect(countOneOperation({ ...early, completedMs: 1_010 })).toEqual({});
+  expect(countOneOperation({ ...early, completedMs: 2_010 })).toEqual({ delayed: 1 });
+  expect(countOneOperation({ ...early, healedMs: 1_040, completedMs: 1_050 })).toEqual({
+    delayed: 1,
+  });
 });
 
 test('an operation sent before the fault that gets no response counts once, as delayed', () => {
-  expect(counted({ invokedMs: 995, completedMs: 1_900, completion: info })).toEqual({ delayed: 1 });
-  expect(counted({ invokedMs: 995, completedMs: 1_005, completion: info })).toEqual({});
-  expect(counted({ invokedMs: 1_000, completedMs: 1_900, completion: info })).toEqual({ info: 1 });
+  expect(countOneOperation({ invokedMs: 995, completedMs: 1_900, completion: info })).toEqual({
+    delayed: 1,
+  });
+  expect(countOneOperation({ invokedMs: 995, completedMs: 1_005, completion: info })).toEqual({});
+  expect(countOneOperation({ invokedMs: 1_000, completedMs: 1_900, completion: info })).toEqual({
+    info: 1,
+  });
 });
 
 test('a response from a node that is still reachable does not count as leaked', () => {
@@ -114,7 +120,7 @@ test('operations on non-victim nodes are counted while the fault is active', () 
   windows.record(operation('n2', 199, 300));
   windows.record(operation('n2', 200, 300));
   expect(windows.otherOperations(0)).toBe(2);
-  expect(windows.asked(0)).toEqual(['n2']);
+  expect(windows.contactedNodes(0)).toEqual(['n2']);
 });
 
 test('a new fault does not stop the counting for an earlier one that is still healing', () => {
@@ -135,13 +141,17 @@ test('the interim counts treat an operation in flight as if the fault healed now
   const [late, other] = [operation('n1', 150, 0), operation('n2', 170, 0)];
   for (const one of [early, late, other]) windows.started(one);
   windows.open(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 60 });
-  const soFar = (nowNs: number) => windows.soFar(0, nowNs);
+  const soFar = (nowNs: number) => windows.interimCounts(0, nowNs);
   // An operation is delayed once it has waited for a quarter of the fault. At 160, `late` has not.
   expect(soFar(160)).toMatchObject({ victims: { ok: 1, delayed: 1, slowed: 1 }, others: 0 });
   expect(soFar(220)).toMatchObject({ victims: { ok: 1, delayed: 2, slowed: 2 }, others: 1 });
   expect(soFar(220).victims).toMatchObject({ answered: 0, leaked: 0 });
-  expect([soFar(160).asked, soFar(220).asked]).toEqual([['n1'], ['n1', 'n2']]);
+  expect([soFar(160).contactedNodes, soFar(220).contactedNodes]).toEqual([['n1'], ['n1', 'n2']]);
   for (const one of [early, late, other]) windows.ended(one);
-  expect(soFar(220)).toMatchObject({ victims: { ok: 0, delayed: 0 }, others: 0, asked: [] });
+  expect(soFar(220)).toMatchObject({
+    victims: { ok: 0, delayed: 0 },
+    others: 0,
+    contactedNodes: [],
+  });
   expect(windows.operations(0)).toMatchObject({ ok: 0, delayed: 0, slowed: 0 });
 });

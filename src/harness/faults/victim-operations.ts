@@ -11,7 +11,7 @@ const DELAYED_NS = 250 * MILLISECOND;
 
 type Counts = Required<VictimOperations>;
 
-const none: Counts = {
+const ZERO_COUNTS: Counts = {
   ok: 0,
   fail: 0,
   info: 0,
@@ -22,7 +22,7 @@ const none: Counts = {
   slowed: 0,
 };
 
-const ANSWERED: Completion = { type: 'ok', value: null };
+const OK_COMPLETION: Completion = { type: 'ok', value: null };
 
 export interface OpenedFault {
   readonly victims: readonly NodeId[];
@@ -34,10 +34,10 @@ export interface OpenedFault {
 }
 
 /** The operation counts so far of a fault that is still active. */
-interface SoFar {
+interface InterimCounts {
   readonly victims: Counts;
   readonly others: number;
-  readonly asked: readonly string[];
+  readonly contactedNodes: readonly string[];
 }
 
 interface CountedFault {
@@ -52,7 +52,7 @@ interface CountedFault {
   readonly counts: { -readonly [K in keyof Counts]: number };
   others: number;
   /** The nodes that had an operation in flight during the fault. */
-  readonly asked: Set<string>;
+  readonly contactedNodes: Set<string>;
 }
 
 /**
@@ -66,7 +66,7 @@ export class VictimOperationCounter {
   /** Ordered by start time. A fault may start while the previous one is still healing. */
   readonly #faults: CountedFault[] = [];
   /** The operations in flight, at most one per client. */
-  readonly #underWay = new Set<StartedOperation>();
+  readonly #inFlight = new Set<StartedOperation>();
 
   open(fault: number, { victims, startedNs, reaches, delayNs }: OpenedFault): void {
     const hit = new Set<string>(victims);
@@ -78,9 +78,9 @@ export class VictimOperationCounter {
       startedNs,
       healedNs: Infinity,
       healedUpToNs: Infinity,
-      counts: { ...none },
+      counts: { ...ZERO_COUNTS },
       others: 0,
-      asked: new Set(),
+      contactedNodes: new Set(),
     });
   }
 
@@ -95,12 +95,12 @@ export class VictimOperationCounter {
 
   /** Reports an operation that is about to be sent. Call `ended` when it has ended. */
   started(operation: StartedOperation): void {
-    this.#underWay.add(operation);
+    this.#inFlight.add(operation);
   }
 
   /** Reports the end of an operation passed to `started`. Must be called after `record`. */
   ended(operation: StartedOperation): void {
-    this.#underWay.delete(operation);
+    this.#inFlight.delete(operation);
   }
 
   record(operation: FinishedOperation): void {
@@ -114,7 +114,7 @@ export class VictimOperationCounter {
 
   /** Returns the counts of the operations that were sent to the victims of a fault. */
   operations(fault: number): Counts {
-    return { ...(this.#find(fault)?.counts ?? none) };
+    return { ...(this.#find(fault)?.counts ?? ZERO_COUNTS) };
   }
 
   /** Returns how many operations were in flight on other nodes during the fault. */
@@ -123,23 +123,33 @@ export class VictimOperationCounter {
   }
 
   /** Returns the sorted nodes that had an operation in flight during the fault. */
-  asked(fault: number): readonly string[] {
-    return [...(this.#find(fault)?.asked ?? [])].toSorted();
+  contactedNodes(fault: number): readonly string[] {
+    return [...(this.#find(fault)?.contactedNodes ?? [])].toSorted();
   }
 
   /**
    * Returns the counts that a fault would have if it healed now and every pending operation then
    * succeeded. The time that an operation has waited is known before it ends.
    */
-  soFar(fault: number, nowNs: number): SoFar {
+  interimCounts(fault: number, nowNs: number): InterimCounts {
     const counted = this.#find(fault);
-    if (counted === undefined) return { victims: { ...none }, others: 0, asked: [] };
-    const { counts, asked } = counted;
-    const trial = { ...counted, healedNs: nowNs, counts: { ...counts }, asked: new Set(asked) };
-    for (const operation of this.#underWay) {
-      count(trial, { ...operation, completedNs: nowNs, completion: ANSWERED });
+    if (counted === undefined)
+      return { victims: { ...ZERO_COUNTS }, others: 0, contactedNodes: [] };
+    const { counts, contactedNodes } = counted;
+    const trial = {
+      ...counted,
+      healedNs: nowNs,
+      counts: { ...counts },
+      contactedNodes: new Set(contactedNodes),
+    };
+    for (const operation of this.#inFlight) {
+      count(trial, { ...operation, completedNs: nowNs, completion: OK_COMPLETION });
     }
-    return { victims: trial.counts, others: trial.others, asked: [...trial.asked].toSorted() };
+    return {
+      victims: trial.counts,
+      others: trial.others,
+      contactedNodes: [...trial.contactedNodes].toSorted(),
+    };
   }
 
   #find(fault: number): CountedFault | undefined {
@@ -150,7 +160,7 @@ export class VictimOperationCounter {
 function count(counted: CountedFault, operation: FinishedOperation): void {
   const { invokedNs, completedNs, node } = operation;
   if (invokedNs >= counted.healedNs || completedNs < counted.startedNs) return;
-  counted.asked.add(node);
+  counted.contactedNodes.add(node);
   if (!counted.victims.has(node)) {
     counted.others++;
     return;

@@ -1,16 +1,16 @@
 import type { Evidence, FaultContext, InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import { isVersionStep } from '../faults/version-steps.ts';
 
 /** The kinds of evidence that the faults of a run may be required to show, by name. */
 export type EvidenceByName = ReadonlyMap<string, Evidence>;
 
-export interface FaultPromise {
+export interface FaultExpectation {
   /** The entry of `--nemesis` that produced this fault. */
-  readonly word: string;
+  readonly spec: string;
   readonly hitsLeader: boolean;
   /** True if a schedule named the victims. Clients then need not notice all the effects. */
   readonly isScheduled?: boolean;
@@ -20,7 +20,7 @@ export interface FaultGateInput {
   readonly faults: readonly FaultRecord[];
   readonly evidence: EvidenceByName;
   /** The expectations for each fault, in plan order. If absent, no fault may be skipped. */
-  readonly promises?: readonly FaultPromise[] | undefined;
+  readonly promises?: readonly FaultExpectation[] | undefined;
   /**
    * The longest time that a healthy cluster needs to detect a dead leader. If absent, a partition
    * of any length need not have blocked data in both directions.
@@ -31,11 +31,11 @@ export interface FaultGateInput {
 }
 
 /** Checks that every planned fault left evidence that it worked. */
-export function faultGates(input: FaultGateInput): readonly GateFailure[] {
-  const excused = excusedFaults(input);
+export function checkFaultGates(input: FaultGateInput): readonly GateFailure[] {
+  const excused = findExcusedFaults(input);
   return input.faults
     .filter((record) => !excused.has(record))
-    .flatMap((record) => gatesOf(record, input));
+    .flatMap((record) => checkFault(record, input));
 }
 
 /**
@@ -43,10 +43,10 @@ export function faultGates(input: FaultGateInput): readonly GateFailure[] {
  * may not fit into the run. It suffices that each `--nemesis` entry occurred once, as did a leader
  * fault if any was planned. For each that is missing, one skipped fault is reported.
  */
-function excusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<FaultRecord> {
+function findExcusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<FaultRecord> {
   const shown = new Set<string>();
-  const show = (promise: FaultPromise): void => {
-    shown.add(`word ${promise.word}`);
+  const show = (promise: FaultExpectation): void => {
+    shown.add(`word ${promise.spec}`);
     if (promise.hitsLeader) shown.add('leader');
   };
   for (const { fault, outcome } of faults) {
@@ -59,14 +59,14 @@ function excusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<F
     // An upgrade is incomplete if any of its steps was skipped.
     if (promise === undefined || isVersionStep(record)) continue;
     const isMissed =
-      !shown.has(`word ${promise.word}`) || (promise.hitsLeader && !shown.has('leader'));
+      !shown.has(`word ${promise.spec}`) || (promise.hitsLeader && !shown.has('leader'));
     if (isMissed) show(promise);
     else excused.add(record);
   }
   return excused;
 }
 
-function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
+function checkFault(record: FaultRecord, input: FaultGateInput): GateFailure[] {
   const name = `fault ${record.fault + 1} (${record.kind}:${record.shape})`;
   const gate = (what: string): string => `fault-${record.fault + 1}-${what}`;
   switch (record.outcome) {
@@ -96,15 +96,15 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
         },
       ];
     case 'injected': {
-      const context = contextOf(record, input);
-      return owedBy(record, input.evidence).flatMap((one) => {
+      const context = buildFaultContext(record, input);
+      return listRequiredEvidence(record, input.evidence).flatMap((one) => {
         const missing = one.missing(record, context);
         return missing === undefined
           ? []
           : [
               {
                 gate: gate(one.name),
-                sentence: `${name} ${where(record)}: expected ${missing}`,
+                sentence: `${name} ${describeVictimsAndTime(record)}: expected ${missing}`,
               },
             ];
       });
@@ -115,38 +115,41 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
 }
 
 /** Returns whether an active fault would pass its gates if it healed now, as far as is known. */
-export function hasShown(record: InjectedFault, owed: readonly Evidence[]): boolean {
+export function hasRequiredEvidence(record: InjectedFault, required: readonly Evidence[]): boolean {
   const context = { word: undefined, isScheduled: false, electionTimeoutNsMax: Infinity };
-  return withImplied(owed).every((one) =>
+  return withImplied(required).every((one) =>
     one.isShown === undefined ? one.missing(record, context) === undefined : one.isShown(record),
   );
 }
 
 /** Appends the evidence that the given evidence implies, without repeating any. */
-function withImplied(owed: readonly Evidence[]): readonly Evidence[] {
-  return [...new Set([...owed, ...owed.flatMap(({ implies = [] }) => implies)])];
+function withImplied(required: readonly Evidence[]): readonly Evidence[] {
+  return [...new Set([...required, ...required.flatMap(({ implies = [] }) => implies)])];
 }
 
 /** Returns the evidence that a fault must show, including the evidence that it implies. */
-export function owedBy({ required }: InjectedFault, evidence: EvidenceByName): readonly Evidence[] {
+export function listRequiredEvidence(
+  { required }: InjectedFault,
+  evidence: EvidenceByName,
+): readonly Evidence[] {
   return withImplied(
     required.map((name) => defined(evidence.get(name), () => `the evidence ${name}`)),
   );
 }
 
-function contextOf(
+function buildFaultContext(
   { fault }: FaultRecord,
   { promises, electionTimeoutNsMax = Infinity }: FaultGateInput,
 ): FaultContext {
   const promise = promises?.[fault];
   return {
-    word: promise?.word,
+    word: promise?.spec,
     isScheduled: promise?.isScheduled === true,
     electionTimeoutNsMax,
   };
 }
 
-function where({ victims, startedNs, healedNs }: InjectedFault): string {
+function describeVictimsAndTime({ victims, startedNs, healedNs }: InjectedFault): string {
   const on = victims.length === 0 ? '' : `on ${victims.join(', ')} `;
-  return `${on}from ${formatInstant(startedNs)} to ${formatInstant(healedNs)}`;
+  return `${on}from ${formatTimestamp(startedNs)} to ${formatTimestamp(healedNs)}`;
 }

@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { evidence } from '../../../nemesis/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { nodeId } from '../../contracts/names.ts';
-import type { FinalAnswers } from '../interpreter/final-reads.ts';
+import type { FinalReadResult } from '../interpreter/final-reads.ts';
 import { checkGates, type GateInput } from './gates.ts';
 
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 
 /** A fault that left every kind of evidence. */
-const whole: Injected = {
+const completeFault: Injected = {
   fault: 1,
   kind: 'kill',
   shape: 'leader',
@@ -37,12 +37,12 @@ function failures(fault: FaultRecord, change: Partial<GateInput> = {}) {
 }
 
 test('a run with all evidence and enough operations passes every gate', () => {
-  expect(failures(whole)).toEqual([]);
+  expect(failures(completeFault)).toEqual([]);
 });
 
 /** A partition that clients noticed. */
 const cut: Injected = {
-  ...whole,
+  ...completeFault,
   kind: 'partition',
   shape: 'one',
   required: ['cut-off-side'],
@@ -86,10 +86,10 @@ test.each<[string, Partial<Injected>, RegExp]>([
     { links: { ...cut.links, heldToVictimsBytes: 0 } as Injected['links'] & object },
     /100 bytes from .* 0 to/,
   ],
-])('a partition fails its gate if %s', (_, change, sentence) => {
+])('a partition fails its gate if %s', (_, change, explanation) => {
   const failed = failures({ ...cut, ...change }, { electionTimeoutNsMax: 1.5e9 });
   expect(failed).toMatchObject([
-    { gate: 'fault-2-cut-off-side', sentence: expect.stringMatching(sentence) },
+    { gate: 'fault-2-cut-off-side', sentence: expect.stringMatching(explanation) },
   ]);
 });
 
@@ -101,7 +101,7 @@ test('a partition shorter than two election timeouts need not block data in both
 test.each(['cut-off-side', 'links-cut'] as const)(
   'a partition that blocked no data fails the gate %s, however short it was',
   (evidence) => {
-    const short = { healedNs: whole.startedNs + 5e8, required: [evidence] };
+    const short = { healedNs: completeFault.startedNs + 5e8, required: [evidence] };
     const nothing = { heldFromVictimsBytes: 0, heldToVictimsBytes: 0, heldBytes: 0 };
     const links = { links: 8, forwardedBytes: 0, leaked: [], ...nothing };
     for (const electionTimeoutNsMax of [2e9, undefined]) {
@@ -117,7 +117,7 @@ test.each(['cut-off-side', 'links-cut'] as const)(
 
 test('only unsuccessful operations, not delayed ones, are evidence of a kill', () => {
   const victimOperations = { ...untouched, servedElsewhere: 12, delayed: 3 };
-  const kill: Injected = { ...whole, required: ['new-process'], victimOperations };
+  const kill: Injected = { ...completeFault, required: ['new-process'], victimOperations };
   expect(failures(kill)).toMatchObject([{ gate: 'fault-2-new-process' }]);
 });
 
@@ -153,10 +153,10 @@ test.each<[string, Partial<Injected>, string[], RegExp]>([
     ['fault-2-both-sides'],
     /none was sent to the other nodes.*--concurrency/,
   ],
-])('a fault with %s fails its gate', (_, change, gates, sentence) => {
-  const failed = failures({ ...whole, ...change });
+])('a fault with %s fails its gate', (_, change, gates, explanation) => {
+  const failed = failures({ ...completeFault, ...change });
   expect(failed.map(({ gate }) => gate)).toEqual(gates);
-  expect(failed[0]?.sentence).toMatch(sentence);
+  expect(failed[0]?.sentence).toMatch(explanation);
   expect(failed[0]?.sentence).toContain('fault 2 (kill:leader)');
 });
 
@@ -177,28 +177,28 @@ const call = (word: string, code: number | undefined) => {
 };
 const shown: Readonly<Record<string, Injected>> = {
   'links-cut': {
-    ...whole,
+    ...completeFault,
     required: ['links-cut'],
     links: { ...links, forwardedBytes: 0, leaked: [], heldBytes: 7 },
   },
   stopped: {
-    ...whole,
+    ...completeFault,
     required: ['stopped'],
     victimOperations: { ...untouched, ok: 2, delayed: 2 },
   },
   slowed: {
-    ...whole,
+    ...completeFault,
     required: ['slowed'],
     links: { ...links, delayedBytes: 9 },
     victimOperations: { ...untouched, slowed: 1 },
   },
   'connections-reset': {
-    ...whole,
+    ...completeFault,
     required: ['connections-reset'],
     links: { ...links, resets: 3, connections: 2 },
   },
   'hook-output': {
-    ...whole,
+    ...completeFault,
     required: ['hook-output'],
     hook: [call('start', 0), call('heal', 0)],
   },
@@ -246,16 +246,16 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
     { hook: [call('start', undefined), call('heal', 0)] },
     /with 0 for start, but/,
   ],
-])('the gate %s fails when %s', (evidence, _, change, sentence) => {
+])('the gate %s fails when %s', (evidence, _, change, explanation) => {
   const fault = { ...shown[evidence], ...change } as Injected;
   expect(failures(fault, { electionTimeoutNsMax: 1e9 })).toMatchObject([
-    { gate: `fault-2-${evidence}`, sentence: expect.stringMatching(sentence) },
+    { gate: `fault-2-${evidence}`, sentence: expect.stringMatching(explanation) },
   ]);
 });
 
 test('a bridge partition needs operations at both ends, but none at the node in the middle', () => {
-  const bridge = (...asked: string[]): Injected => ({
-    ...whole,
+  const bridge = (...contactedNodes: string[]): Injected => ({
+    ...completeFault,
     required: ['links-cut'],
     links: { ...links, forwardedBytes: 0, leaked: [], heldBytes: 7 },
     victims: ['n1', 'n2', 'n4', 'n5'],
@@ -266,8 +266,8 @@ test('a bridge partition needs operations at both ends, but none at the node in 
       ],
       bridge: 'n3',
     },
-    otherOperations: asked.includes('n3') ? 1 : 0,
-    asked,
+    otherOperations: contactedNodes.includes('n3') ? 1 : 0,
+    asked: contactedNodes,
   });
   expect(failures(bridge('n2', 'n4'))).toEqual([]);
   expect(failures(bridge('n1', 'n2', 'n3'))).toMatchObject([
@@ -280,7 +280,7 @@ test('a scheduled partition passes its gate even if no data tried to cross it', 
     ...shown['links-cut'],
     links: { ...links, forwardedBytes: 0 },
   } as Injected;
-  const promise = { word: 'partition:ring', hitsLeader: false };
+  const promise = { spec: 'partition:ring', hitsLeader: false };
   const gates = (isScheduled: boolean) =>
     failures(fault, {
       electionTimeoutNsMax: 1e9,
@@ -290,7 +290,7 @@ test('a scheduled partition passes its gate even if no data tried to cross it', 
 });
 
 test('a fault may lack evidence that its shape does not require', () => {
-  expect(failures({ ...whole, required: ['new-process'], election: null })).toEqual([]);
+  expect(failures({ ...completeFault, required: ['new-process'], election: null })).toEqual([]);
 });
 
 test('a fault that was never injected fails its gate', () => {
@@ -305,14 +305,14 @@ test('a fault that was never injected fails its gate', () => {
 });
 
 describe('a skipped fault', () => {
-  const promised = (word: string, outcome: 'skipped' | 'injected', hitsLeader = false) => ({
-    promise: { word, hitsLeader },
+  const plannedAs = (spec: string, outcome: 'skipped' | 'injected', hitsLeader = false) => ({
+    promise: { spec, hitsLeader },
     record: (fault: number): FaultRecord =>
       outcome === 'injected'
-        ? { ...whole, fault }
-        : { fault, kind: word, shape: 'one', outcome: 'skipped' },
+        ? { ...completeFault, fault }
+        : { fault, kind: spec, shape: 'one', outcome: 'skipped' },
   });
-  const gates = (...plan: ReturnType<typeof promised>[]) =>
+  const gates = (...plan: ReturnType<typeof plannedAs>[]) =>
     checkGates({
       evidence,
       functions: [],
@@ -324,10 +324,10 @@ describe('a skipped fault', () => {
   test('passes if another fault from the same --nemesis entry was injected earlier', () => {
     expect(
       gates(
-        promised('kill', 'injected', true),
-        promised('partition', 'injected'),
-        promised('kill', 'skipped', true),
-        promised('partition', 'skipped', true),
+        plannedAs('kill', 'injected', true),
+        plannedAs('partition', 'injected'),
+        plannedAs('kill', 'skipped', true),
+        plannedAs('partition', 'skipped', true),
       ),
     ).toEqual([]);
   });
@@ -335,10 +335,10 @@ describe('a skipped fault', () => {
   test('fails one gate for each --nemesis entry that had no fault injected', () => {
     expect(
       gates(
-        promised('kill', 'injected'),
-        promised('partition', 'skipped'),
-        promised('kill', 'skipped'),
-        promised('partition', 'skipped'),
+        plannedAs('kill', 'injected'),
+        plannedAs('partition', 'skipped'),
+        plannedAs('kill', 'skipped'),
+        plannedAs('partition', 'skipped'),
       ),
     ).toMatchObject([
       { gate: 'fault-2-injected', sentence: expect.stringContaining('--nemesis-interval') },
@@ -346,7 +346,7 @@ describe('a skipped fault', () => {
   });
 
   test('fails its gate when the plan had a leader fault but no leader was hit', () => {
-    expect(gates(promised('kill', 'injected'), promised('kill', 'skipped', true))).toMatchObject([
+    expect(gates(plannedAs('kill', 'injected'), plannedAs('kill', 'skipped', true))).toMatchObject([
       { gate: 'fault-2-injected' },
     ]);
   });
@@ -362,8 +362,8 @@ test.each<[string, string[], Partial<GateInput>]>([
   ],
   ['non-unique values', [], { contention: { overlaps: 1 } }],
   ['a single client', [], { contention: undefined }],
-  ['a store that applied only one CAS', [], { refusedCount: () => 99 }],
-  ['a store that applied no CAS', ['applied-cas'], { refusedCount: () => 100 }],
+  ['a store that applied only one CAS', [], { unappliedCount: () => 99 }],
+  ['a store that applied no CAS', ['applied-cas'], { unappliedCount: () => 100 }],
 ])('a run with %s fails exactly these gates: %j', (_, gates, change) => {
   const input = { functions: ['cas'], okCount: () => 100, faults: [], ...change };
   expect(checkGates({ evidence, ...input }).map(({ gate }) => gate)).toEqual(gates);
@@ -371,7 +371,7 @@ test.each<[string, string[], Partial<GateInput>]>([
 
 test('a node fails the final-reads gate only if it serves none of its final reads', () => {
   const answers = (ok: number, error?: string) => ({ node: nodeId('n3'), reads: 32, ok, error });
-  const gates = (...finalAnswers: FinalAnswers[]) =>
+  const gates = (...finalAnswers: FinalReadResult[]) =>
     checkGates({ evidence, functions: [], okCount: () => 0, faults: [], finalAnswers });
   expect(gates(answers(1, 'timeout'), answers(32))).toEqual([]);
   expect(gates({ ...answers(0), reads: 0 })).toEqual([]);
@@ -407,13 +407,13 @@ test('a gate that fails for too few operations quotes the last error', () => {
     faults: [],
     lastError: (f) => (f === 'read' ? 'status 302' : undefined),
   });
-  const sentenceOf = (gate: string) => gates.find((one) => one.gate === gate)?.sentence;
-  expect(sentenceOf('enough-read')).toContain('(last error: status 302)');
-  expect(sentenceOf('enough-write')).toContain('saw 0 of 0 in total:');
+  const findExplanation = (gate: string) => gates.find((one) => one.gate === gate)?.sentence;
+  expect(findExplanation('enough-read')).toContain('(last error: status 302)');
+  expect(findExplanation('enough-write')).toContain('saw 0 of 0 in total:');
 });
 
 test("the final-reads gate mentions a node's log only if Gong has one", () => {
-  const sentence = (hasNodeLogs: boolean) =>
+  const explanation = (hasNodeLogs: boolean) =>
     checkGates({
       evidence,
       functions: [],
@@ -422,6 +422,6 @@ test("the final-reads gate mentions a node's log only if Gong has one", () => {
       finalAnswers: [{ node: nodeId('n1'), reads: 3, ok: 0, error: 'refused' }],
       hasNodeLogs,
     })[0]?.sentence;
-  expect(sentence(true)).toContain('logs/n1.log and cluster.jsonl');
-  expect(sentence(false)).toContain('(n1: refused): check cluster.jsonl');
+  expect(explanation(true)).toContain('logs/n1.log and cluster.jsonl');
+  expect(explanation(false)).toContain('(n1: refused): check cluster.jsonl');
 });

@@ -1,8 +1,8 @@
 import type { GateFailure } from '../../results/cluster-log.ts';
-import type { FinalAnswers } from '../interpreter/final-reads.ts';
-import { type FaultGateInput, faultGates } from './faults.ts';
-import { phaseGates, type PhaseCounts } from './phases.ts';
-import type { TransactionMeetings } from '../transaction-contention.ts';
+import type { FinalReadResult } from '../interpreter/final-reads.ts';
+import { type FaultGateInput, checkFaultGates } from './faults.ts';
+import { checkPhaseGates, type PhaseCounts } from './phases.ts';
+import type { TransactionConflicts } from '../transaction-contention.ts';
 
 /** Each operation type needs this many ok operations or this share of all, whichever is more. */
 const OK_MIN = 5;
@@ -20,7 +20,7 @@ export interface GateInput extends FaultGateInput {
   readonly functions: readonly string[];
   readonly okCount: (f: string) => number;
   /** Returns the number of ok operations without effect, such as a CAS that did not match. */
-  readonly refusedCount?: (f: string) => number;
+  readonly unappliedCount?: (f: string) => number;
   /** Returns the most recent error of an operation type. */
   readonly lastError?: (f: string) => string | undefined;
   /** False if Gong did not start the nodes and so has no logs of them. True by default. */
@@ -28,13 +28,13 @@ export interface GateInput extends FaultGateInput {
   /** Absent in a run with one client, where no contention is possible. */
   readonly contention?: ContentionCounts | undefined;
   /** Replaces `contention` in a run that is checked for an isolation level. */
-  readonly transactions?: TransactionMeetings | undefined;
+  readonly transactions?: TransactionConflicts | undefined;
   /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number | undefined;
   /** The ok operations in each phase of the run. If absent, phases are not checked. */
   readonly phases?: PhaseCounts | undefined;
   /** The results of the final reads on each node. */
-  readonly finalAnswers?: readonly FinalAnswers[];
+  readonly finalAnswers?: readonly FinalReadResult[];
 }
 
 /**
@@ -42,22 +42,22 @@ export interface GateInput extends FaultGateInput {
  * evidence that it worked. Returns the failed gates. Any failure keeps the run from passing.
  */
 export function checkGates(input: GateInput): readonly GateFailure[] {
-  const tooFew = operationGates(input);
+  const tooFew = checkOperationGates(input);
   // Skip the phase gates of an operation type that was already too rare in the whole run.
   const others = input.functions.filter((f) => !tooFew.some(({ gate }) => gate === `enough-${f}`));
   return [
     ...tooFew,
-    ...phaseGates({ ...input, functions: others }),
-    ...contentionGates(input),
-    ...transactionGates(input),
-    ...faultGates(input),
-    ...finalGates(input),
+    ...checkPhaseGates({ ...input, functions: others }),
+    ...checkContentionGates(input),
+    ...checkTransactionGates(input),
+    ...checkFaultGates(input),
+    ...checkFinalReadGate(input),
   ];
 }
 
-function operationGates(input: GateInput): GateFailure[] {
-  const { functions, okCount, okMin, refusedCount = () => 0, lastError } = input;
-  const said = (f: string): string => {
+function checkOperationGates(input: GateInput): GateFailure[] {
+  const { functions, okCount, okMin, unappliedCount = () => 0, lastError } = input;
+  const describeLastError = (f: string): string => {
     const error = lastError?.(f);
     return error === undefined ? '' : ` (last error: ${error})`;
   };
@@ -69,12 +69,12 @@ function operationGates(input: GateInput): GateFailure[] {
       gate: `enough-${f}`,
       sentence:
         `expected at least ${least} successful ${f} operations, saw ${okCount(f)} of ${total} ` +
-        `in total${said(f)}: increase --duration, or check history.jsonl for why operations ` +
+        `in total${describeLastError(f)}: increase --duration, or check history.jsonl for why operations ` +
         'fail',
     }));
   // A store that applies no CAS has not shown that its CAS works.
   const neverApplied = functions
-    .filter((f) => okCount(f) > 0 && refusedCount(f) >= okCount(f))
+    .filter((f) => okCount(f) > 0 && unappliedCount(f) >= okCount(f))
     .map((f) => ({
       gate: `applied-${f}`,
       sentence:
@@ -84,7 +84,7 @@ function operationGates(input: GateInput): GateFailure[] {
   return [...tooFew, ...neverApplied];
 }
 
-function contentionGates({ contention }: GateInput): GateFailure[] {
+function checkContentionGates({ contention }: GateInput): GateFailure[] {
   if (contention === undefined) return [];
   const { overlaps, readsOfOthers } = contention;
   const failures: GateFailure[] = [];
@@ -107,7 +107,7 @@ function contentionGates({ contention }: GateInput): GateFailure[] {
   return failures;
 }
 
-function transactionGates({ transactions }: GateInput): GateFailure[] {
+function checkTransactionGates({ transactions }: GateInput): GateFailure[] {
   const failures: GateFailure[] = [];
   if (transactions?.hasOverlap === false) {
     failures.push({
@@ -129,7 +129,7 @@ function transactionGates({ transactions }: GateInput): GateFailure[] {
 }
 
 /** Checks that every node served at least one final read after the last heal. */
-function finalGates({ finalAnswers = [], hasNodeLogs = true }: GateInput): GateFailure[] {
+function checkFinalReadGate({ finalAnswers = [], hasNodeLogs = true }: GateInput): GateFailure[] {
   const silent = finalAnswers.filter(({ reads, ok }) => reads > 0 && ok === 0);
   if (silent.length === 0) return [];
   const names = silent.map(({ node }) => node).join(', ');

@@ -3,7 +3,7 @@ import { evidence } from '../../../nemesis/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { Phase } from '../../analysis/statistics/phase.ts';
-import { phaseGates, type PhaseGateInput } from './phases.ts';
+import { checkPhaseGates, type PhaseGateInput } from './phases.ts';
 
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 
@@ -31,14 +31,14 @@ const killed: Injected = {
  * Returns the failed gates of a 20 s run with one fault and 1,000 reads per second. `seen`
  * overrides the number of reads in a phase.
  */
-function failing(
+function listFailedGates(
   fault: Partial<Injected>,
   seen: Partial<Record<Phase, number>>,
   change: Partial<PhaseGateInput> = {},
 ): readonly string[] {
   const all = { steady: 14_000, fault: 4_000, recovery: 2_000, ...seen };
   const lengths = { steady: 14 * SECOND, fault: 4 * SECOND, recovery: 2 * SECOND };
-  const failures = phaseGates({
+  const failures = checkPhaseGates({
     evidence,
     functions: ['read'],
     okCount: () => all.steady + all.fault + all.recovery,
@@ -56,17 +56,17 @@ function failing(
 }
 
 test('each phase needs a fiftieth of the operations that the average rate would yield', () => {
-  expect(failing({}, {})).toEqual([]);
+  expect(listFailedGates({}, {})).toEqual([]);
   // 16,000 operations in 20 s are 3,200 in 4 s, and a fiftieth of that is 64.
-  expect(failing({}, { fault: 64 })).toEqual([]);
+  expect(listFailedGates({}, { fault: 64 })).toEqual([]);
   for (const phase of ['steady', 'fault', 'recovery'] as const) {
-    expect(failing({}, { [phase]: 0 })).toEqual([`enough-read-${phase}`]);
-    expect(failing({}, { [phase]: 20 })).toEqual([`enough-read-${phase}`]);
+    expect(listFailedGates({}, { [phase]: 0 })).toEqual([`enough-read-${phase}`]);
+    expect(listFailedGates({}, { [phase]: 20 })).toEqual([`enough-read-${phase}`]);
   }
 });
 
 test('a failed phase gate names the phase, the required count and the option to change', () => {
-  const [failure] = phaseGates({
+  const [failure] = checkPhaseGates({
     evidence,
     functions: ['read'],
     okCount: () => 10_000,
@@ -85,7 +85,7 @@ test('a failed phase gate names the phase, the required count and the option to 
 });
 
 test('a run with few operations passes the phase gates even if some phases are empty', () => {
-  expect(failing({}, { steady: 40, fault: 0, recovery: 0 })).toEqual([]);
+  expect(listFailedGates({}, { steady: 40, fault: 0, recovery: 0 })).toEqual([]);
 });
 
 describe('operations during a fault', () => {
@@ -98,36 +98,36 @@ describe('operations during a fault', () => {
     ['the fault was a script, whose effect is unknown', { required: ['hook-output'] }],
   ])('are not required when %s', (_, fault) => {
     const slow = { electionTimeoutNsMax: SECOND };
-    expect(failing(fault, { fault: 0 }, slow)).toEqual([]);
-    expect(failing(fault, { steady: 0 }, slow)).toEqual(['enough-read-steady']);
+    expect(listFailedGates(fault, { fault: 0 }, slow)).toEqual([]);
+    expect(listFailedGates(fault, { steady: 0 }, slow)).toEqual(['enough-read-steady']);
   });
 
   test('are required only from the time at which a new leader was elected', () => {
     const electedAt = (seconds: number): readonly string[] => {
       const election = { node: 'n3', term: 2, termBefore: 1, atNs: seconds * SECOND };
-      return failing({ leaderBefore: 'n2', election }, { fault: 0 });
+      return listFailedGates({ leaderBefore: 'n2', election }, { fault: 0 });
     };
     expect(electedAt(6)).toEqual(['enough-read-fault']);
     expect(electedAt(8.5)).toEqual([]);
   });
 
   test("are not required if the store's election timeout is unknown", () => {
-    expect(failing({}, { fault: 0 }, { electionTimeoutNsMax: undefined })).toEqual([]);
+    expect(listFailedGates({}, { fault: 0 }, { electionTimeoutNsMax: undefined })).toEqual([]);
   });
 });
 
 test('operations after a fault are required if it left a leader with a quorum or only slowed links', () => {
   const none = { recovery: 0 };
   const failed = ['enough-read-recovery'];
-  expect(failing({ required: ['slowed'] }, none)).toEqual(failed);
-  expect(failing({ required: ['links-cut'] }, none)).toEqual([]);
-  expect(failing({ victims: ['n1', 'n2', 'n3'] }, none)).toEqual([]);
+  expect(listFailedGates({ required: ['slowed'] }, none)).toEqual(failed);
+  expect(listFailedGates({ required: ['links-cut'] }, none)).toEqual([]);
+  expect(listFailedGates({ victims: ['n1', 'n2', 'n3'] }, none)).toEqual([]);
   const lost = { leaderBefore: 'n2', healedNs: 6 * SECOND };
-  expect(failing(lost, none)).toEqual([]);
+  expect(listFailedGates(lost, none)).toEqual([]);
   const election = { node: 'n3', term: 2, termBefore: 1, atNs: 5.9 * SECOND };
-  expect(failing({ ...lost, election }, none)).toEqual(failed);
+  expect(listFailedGates({ ...lost, election }, none)).toEqual(failed);
 });
 
 test('no operations are required in phases that were not measured', () => {
-  expect(failing({}, { fault: 0 }, { phases: undefined })).toEqual([]);
+  expect(listFailedGates({}, { fault: 0 }, { phases: undefined })).toEqual([]);
 });

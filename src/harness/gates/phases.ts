@@ -4,7 +4,7 @@ import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import { type Phase, PHASES } from '../../analysis/statistics/phase.ts';
-import { type EvidenceByName, owedBy } from './faults.ts';
+import { type EvidenceByName, listRequiredEvidence } from './faults.ts';
 import { ELECTION_TIMEOUTS_MAX } from '../faults/injection.ts';
 
 /** In each phase, every operation type needs this share of what its average rate would yield. */
@@ -42,7 +42,7 @@ export interface PhaseGateInput {
  * only if the fault left a quorum, and only once that quorum had a leader. So a fault that stops
  * most nodes fails no gate, but one that should stop a few and stops all does.
  */
-export function phaseGates(input: PhaseGateInput): readonly GateFailure[] {
+export function checkPhaseGates(input: PhaseGateInput): readonly GateFailure[] {
   const { phases, functions, okCount } = input;
   if (phases === undefined) return [];
   const totalNs = PHASES.reduce((sum, phase) => sum + phases.lengthNs(phase), 0);
@@ -57,22 +57,22 @@ export function phaseGates(input: PhaseGateInput): readonly GateFailure[] {
         {
           gate: `enough-${f}-${phase}`,
           sentence:
-            `expected at least ${least} successful ${f} operations ${NAMED[phase]} (the ` +
+            `expected at least ${least} successful ${f} operations ${PHASE_LABELS[phase]} (the ` +
             `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ` +
-            `${okCount(f)} in total: ${CHANGE[phase]}`,
+            `${okCount(f)} in total: ${PHASE_FIXES[phase]}`,
         },
       ];
     });
   });
 }
 
-const NAMED: Readonly<Record<Phase, string>> = {
+const PHASE_LABELS: Readonly<Record<Phase, string>> = {
   steady: 'while no fault was active',
   fault: 'while a fault was active',
   recovery: 'during recovery from faults',
 };
 
-const CHANGE: Readonly<Record<Phase, string>> = {
+const PHASE_FIXES: Readonly<Record<Phase, string>> = {
   steady: 'increase --nemesis-interval or --duration',
   fault:
     'set --concurrency above the node count, and check the logs of the unaffected nodes for ' +
@@ -89,20 +89,21 @@ function servingTime(
   if (phase === 'steady') return Infinity;
   // If the election timeout is unknown, the cluster may have been electing the whole time.
   if (electionTimeoutNsMax === undefined) return 0;
-  const patienceNs = ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
+  const electionNsMax = ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
   return faults
     .filter((one) => one.outcome === 'injected')
     .map((record) => {
       const voters = record.voters?.length ?? nodes;
-      const services = owedBy(record, evidence).map(({ service }) => service);
+      const services = listRequiredEvidence(record, evidence).map(({ service }) => service);
       if (services.includes('slow')) return phase === 'recovery' ? recoveryNs : 0;
-      if (services.includes('kept')) return phase === 'recovery' ? recoveryNs : steeredNs(record);
+      if (services.includes('kept'))
+        return phase === 'recovery' ? recoveryNs : servingNsAfterAdminChange(record);
       // No quorum means no service. The effect of a script or a partial partition is unknown.
       if (!services.includes('gone') || record.victims.length >= voters / 2) return 0;
       if (!leavesMajorities(record.victims, record.roles)) return 0;
       // Skip a fault during which no request went to a healthy node. Another gate reports that.
       if (record.otherOperations === 0) return 0;
-      const fromNs = servesFromNs(record, patienceNs);
+      const fromNs = servesFromNs(record, electionNsMax);
       if (phase === 'fault') return Math.max(0, record.healedNs - fromNs);
       return Math.max(0, Math.min(recoveryNs, record.healedNs + recoveryNs - fromNs));
     })
@@ -113,7 +114,12 @@ function servingTime(
  * Returns how long the cluster could serve during a membership change: from its completion or, if
  * the leader may have been removed, from the next election.
  */
-function steeredNs({ leaderBefore = null, victims, members, ...record }: InjectedFault): number {
+function servingNsAfterAdminChange({
+  leaderBefore = null,
+  victims,
+  members,
+  ...record
+}: InjectedFault): number {
   const { election, startedNs, healedNs } = record;
   const isDeposed =
     members !== undefined && leaderBefore !== null && victims.includes(leaderBefore);
@@ -125,8 +131,8 @@ function steeredNs({ leaderBefore = null, victims, members, ...record }: Injecte
  * Returns when the cluster could serve again: immediately if the leader was not hit, otherwise
  * after the election. If no election was seen, it may have taken several timeouts.
  */
-function servesFromNs(record: InjectedFault, patienceNs: number): number {
+function servesFromNs(record: InjectedFault, electionNsMax: number): number {
   const { startedNs, election, leaderBefore = null, victims } = record;
   if (leaderBefore !== null && !victims.includes(leaderBefore)) return startedNs;
-  return election?.atNs ?? startedNs + patienceNs;
+  return election?.atNs ?? startedNs + electionNsMax;
 }

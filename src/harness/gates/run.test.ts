@@ -28,7 +28,7 @@ beforeEach(async () => {
 afterEach(() => rmSync(results, { recursive: true, force: true }));
 
 /** Overrides a response of the store. Returning undefined leaves the response unchanged. */
-type Twist = (
+type ResponseOverride = (
   invocation: Invocation,
   seen: { readonly node: string; readonly nowNs: number; readonly stage: string },
 ) => Completion | undefined;
@@ -36,24 +36,29 @@ type Twist = (
 interface Planted {
   readonly faults?: readonly PlannedFault[];
   readonly nemesis?: Nemesis;
-  readonly twist?: Twist;
+  readonly override?: ResponseOverride;
   readonly options?: Partial<RunOptions>;
 }
 
 const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: undefined };
 
 /** Returns the gates that fail in a run of a correct store with one planted problem. */
-async function failing({ faults = [], nemesis, twist, options }: Planted): Promise<string[]> {
+async function listFailedGates({
+  faults = [],
+  nemesis,
+  override,
+  options,
+}: Planted): Promise<string[]> {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   store.latencyNs = SECOND / 40;
   const target = store.target();
   let stage = 'up';
-  const twisted = (client: Client, node: string): Client => ({
+  const withOverride = (client: Client, node: string): Client => ({
     ...client,
     invoke: async (invocation, deadlineNs) => {
       const completion = await client.invoke(invocation, deadlineNs);
-      return twist?.(invocation, { node, nowNs: clock.now(), stage }) ?? completion;
+      return override?.(invocation, { node, nowNs: clock.now(), stage }) ?? completion;
     },
   });
   const { gateFailures } = await clock.drive(
@@ -61,7 +66,7 @@ async function failing({ faults = [], nemesis, twist, options }: Planted): Promi
       seed: '7',
       target: {
         ...target,
-        connect: (url, how) => twisted(target.connect(url, how), url.replace('fake://', '')),
+        connect: (url, how) => withOverride(target.connect(url, how), url.replace('fake://', '')),
       },
       settings: {},
       readMode: 'linearizable',
@@ -82,7 +87,7 @@ async function failing({ faults = [], nemesis, twist, options }: Planted): Promi
   return gateFailures.map(({ gate }) => gate);
 }
 
-const own = (kind: string): Nemesis => defined(nemeses.get(kind), `the nemesis ${kind}`);
+const builtInNemesis = (kind: string): Nemesis => defined(nemeses.get(kind), `the nemesis ${kind}`);
 
 function fault(name: string, change: Partial<PlannedFault> = {}): PlannedFault {
   const [kind = '', shape = ''] = name.split(':');
@@ -90,20 +95,23 @@ function fault(name: string, change: Partial<PlannedFault> = {}): PlannedFault {
 }
 
 /** A nemesis whose victims are chosen by the test. */
-function choosing(
+function withVictimChoice(
   kind: string,
   resolve: (shape: NemesisShape) => NemesisShape['resolve'],
 ): Nemesis {
-  const shapes = own(kind).shapes.map((shape) => ({ ...shape, resolve: resolve(shape) }));
-  return { ...own(kind), shapes };
+  const shapes = builtInNemesis(kind).shapes.map((shape) => ({
+    ...shape,
+    resolve: resolve(shape),
+  }));
+  return { ...builtInNemesis(kind), shapes };
 }
 
 const nothing = { [Symbol.asyncDispose]: async () => undefined };
-const inert = (kind: string): Nemesis => ({ ...own(kind), inject: async () => nothing });
+const inert = (kind: string): Nemesis => ({ ...builtInNemesis(kind), inject: async () => nothing });
 
 /** A nemesis that runs a script, whose heal call fails. */
 const byScript: Nemesis = {
-  ...own('pause'),
+  ...builtInNemesis('pause'),
   kind: 'exec',
   requires: 'hooks',
   healAll: async () => undefined,
@@ -127,10 +135,10 @@ const byScript: Nemesis = {
 };
 
 /** A nemesis that does nothing, but reports that its change was made. */
-function pretending(kind: string, request: Partial<AdminRequest>): Nemesis {
+function fakeAdminNemesis(kind: string, request: Partial<AdminRequest>): Nemesis {
   const answered = { outcome: { type: 'done' }, attempts: 1, startedNs: 0, endedNs: 0 } as const;
   return {
-    ...own(kind),
+    ...builtInNemesis(kind),
     inject: async () => ({
       ...nothing,
       requests: [{ asked: null, ...answered, ...request }],
@@ -143,10 +151,10 @@ function evidenceOf(name: string): Evidence {
 }
 
 /** For every kind of evidence: a fault that requires it, and a nemesis that fails to produce it. */
-const UNSHOWN: Readonly<Record<string, readonly [string, Nemesis]>> = {
+const MISSING_EVIDENCE_CASES: Readonly<Record<string, readonly [string, Nemesis]>> = {
   election: [
     'partition:leader',
-    choosing('partition', (shape) => ({ nodes, voters, leader }, random) => {
+    withVictimChoice('partition', (shape) => ({ nodes, voters, leader }, random) => {
       const follower = nodes.find((node) => node !== leader);
       return leader && shape.resolve({ nodes, voters, leader: follower }, random);
     }),
@@ -159,14 +167,17 @@ const UNSHOWN: Readonly<Record<string, readonly [string, Nemesis]>> = {
   'connections-reset': ['reset:one', inert('reset')],
   'links-flapped': ['flap:one', inert('flap')],
   'hook-output': ['exec:./cut.sh', byScript],
-  'members-changed': ['membership:remove', pretending('membership', { asked: ['n1', 'n2'] })],
+  'members-changed': ['membership:remove', fakeAdminNemesis('membership', { asked: ['n1', 'n2'] })],
   'led-by-target': [
     'transfer:to-follower',
-    pretending('transfer', { asked: 'n2', led: { term: 1, termBefore: 1 } }),
+    fakeAdminNemesis('transfer', { asked: 'n2', led: { term: 1, termBefore: 1 } }),
   ],
   'disk-refused': ['disk:full', inert('disk')],
   'disk-slowed': ['disk:slow', inert('disk')],
-  'unsynced-lost': ['power:one', { ...own('kill'), kind: 'power', shapes: own('power').shapes }],
+  'unsynced-lost': [
+    'power:one',
+    { ...builtInNemesis('kill'), kind: 'power', shapes: builtInNemesis('power').shapes },
+  ],
   'damage-met': ['damage:bit-flip', inert('damage')],
   'packets-lost': ['loss:one', inert('loss')],
   'bandwidth-spent': ['bandwidth:one', inert('bandwidth')],
@@ -179,28 +190,28 @@ const UNSHOWN: Readonly<Record<string, readonly [string, Nemesis]>> = {
 
 test('every kind of fault evidence has a test case in which it is missing', () => {
   // The evidence that a partition implies is tested separately.
-  expect(new Set(Object.keys(UNSHOWN))).toEqual(new Set(evidence.keys()));
+  expect(new Set(Object.keys(MISSING_EVIDENCE_CASES))).toEqual(new Set(evidence.keys()));
 });
 
 describe('only the gate for the planted problem fails', () => {
-  test.each(Object.entries(UNSHOWN))(
+  test.each(Object.entries(MISSING_EVIDENCE_CASES))(
     'when a fault does not show the evidence %s',
-    async (owed, [name, nemesis]) => {
-      const gates = await failing({ faults: [fault(name)], nemesis });
-      expect(gates).toEqual([`fault-1-${owed}`]);
+    async (evidenceName, [name, nemesis]) => {
+      const gates = await listFailedGates({ faults: [fault(name)], nemesis });
+      expect(gates).toEqual([`fault-1-${evidenceName}`]);
     },
   );
 
   test('when a fault finds no victim', async () => {
-    const nemesis = choosing('kill', () => () => undefined);
+    const nemesis = withVictimChoice('kill', () => () => undefined);
     const faults = [fault('kill:leader', { atNs: SECOND })];
-    expect(await failing({ faults, nemesis })).toEqual(['fault-1-injected']);
+    expect(await listFailedGates({ faults, nemesis })).toEqual(['fault-1-injected']);
   });
 
   test.each(['n1', 'n2'])(
     'when all clients use n1 during a partition that isolates %s',
     async (victim) => {
-      const nemesis = choosing('partition', (shape) => ({ nodes, voters }, random) => {
+      const nemesis = withVictimChoice('partition', (shape) => ({ nodes, voters }, random) => {
         const leader = nodeId(victim);
         const cut = shape.resolve({ nodes, voters, leader }, random);
         return cut && { ...cut, leader: undefined };
@@ -209,7 +220,7 @@ describe('only the gate for the planted problem fails', () => {
         ...one,
         evidence: [evidenceOf('cut-off-side')],
       }));
-      const gates = await failing({
+      const gates = await listFailedGates({
         faults: [fault('partition:leader')],
         nemesis: { ...nemesis, shapes },
         options: { load: { ...load, concurrency: 1 } },
@@ -219,24 +230,26 @@ describe('only the gate for the planted problem fails', () => {
   );
 
   test('when one operation type never succeeds', async () => {
-    const twist: Twist = ({ f }) => (f === 'cas' ? { type: 'fail', error: 'no' } : undefined);
-    expect(await failing({ twist })).toEqual(['enough-cas']);
+    const override: ResponseOverride = ({ f }) =>
+      f === 'cas' ? { type: 'fail', error: 'no' } : undefined;
+    expect(await listFailedGates({ override })).toEqual(['enough-cas']);
   });
 
   test('when no CAS is applied', async () => {
-    const twist: Twist = ({ f, value }) =>
+    const override: ResponseOverride = ({ f, value }) =>
       f === 'cas' ? { type: 'ok', value, applied: false } : undefined;
-    expect(await failing({ twist })).toEqual(['applied-cas']);
+    expect(await listFailedGates({ override })).toEqual(['applied-cas']);
   });
 
   test('when the rate is so low that operations never overlap', async () => {
     const options = { load: { ...load, ratePerSecond: 10 }, durationNs: 20 * SECOND };
-    expect(await failing({ options })).toEqual(['overlap']);
+    expect(await listFailedGates({ options })).toEqual(['overlap']);
   });
 
   test("when no read returns another client's write", async () => {
-    const twist: Twist = ({ f }) => (f === 'read' ? { type: 'ok', value: null } : undefined);
-    expect(await failing({ twist })).toEqual(['reads-of-others']);
+    const override: ResponseOverride = ({ f }) =>
+      f === 'read' ? { type: 'ok', value: null } : undefined;
+    expect(await listFailedGates({ override })).toEqual(['reads-of-others']);
   });
 
   // A follower is paused from 2 s to 5 s of the workload. The recovery lasts until 7 s.
@@ -245,21 +258,21 @@ describe('only the gate for the planted problem fails', () => {
     ['fault', (seconds) => seconds > 1.9 && seconds < 5.5],
     ['recovery', (seconds) => seconds > 5 && seconds < 7.5],
   ])('when every write in the phase %s fails', async (phase, isIn) => {
-    const twist: Twist = ({ f }, { nowNs, stage }) =>
+    const override: ResponseOverride = ({ f }, { nowNs, stage }) =>
       f === 'write' && stage === 'run' && isIn(nowNs / SECOND)
         ? { type: 'fail', error: 'no' }
         : undefined;
-    const nemesis = choosing('pause', () => () => {
+    const nemesis = withVictimChoice('pause', () => () => {
       return { victims: [nodeId('n3')], leader: undefined, value: null };
     });
-    const gates = await failing({ faults: [fault('pause:one')], nemesis, twist });
+    const gates = await listFailedGates({ faults: [fault('pause:one')], nemesis, override });
     expect(gates).toEqual([`enough-write-${phase}`]);
   });
 
   test('when a node serves no final read', async () => {
-    const twist: Twist = (_, { node, stage }) =>
+    const override: ResponseOverride = (_, { node, stage }) =>
       stage === 'final-reads' && node === 'n3' ? { type: 'info', error: 'timeout' } : undefined;
-    expect(await failing({ twist })).toEqual(['final-reads']);
+    expect(await listFailedGates({ override })).toEqual(['final-reads']);
   });
 });
 
@@ -271,9 +284,9 @@ test.each([
 ])('no gate fails when all faults work: %s, %s, %s, %s, …', async (...kinds) => {
   const faults = kinds.map((name, i) => fault(name, { atNs: (2 + 6 * i) * SECOND }));
   const durationNs = (4 + 6 * kinds.length) * SECOND;
-  expect(await failing({ faults, options: { durationNs } })).toEqual([]);
+  expect(await listFailedGates({ faults, options: { durationNs } })).toEqual([]);
 });
 
 test('no gate fails in a run without faults', async () => {
-  expect(await failing({})).toEqual([]);
+  expect(await listFailedGates({})).toEqual([]);
 });

@@ -4,7 +4,7 @@ import type { Draw, Generator } from '../../contracts/workload.ts';
 import { assert, assertNever, InvariantError } from '../../lib/assert.ts';
 
 /** The workload is deadlocked after this many rounds in which all clients wait for each other. */
-const FRUITLESS_ROUNDS_MAX = 100;
+const IDLE_ROUNDS_MAX = 100;
 
 export interface DispatchedOperation {
   readonly invocation: Invocation;
@@ -28,17 +28,17 @@ export class Dispatcher {
   readonly #waiters = new Set<Waiter>();
   /** The number of clients that can continue only when an operation completes. */
   #waitingForCompletion = 0;
-  #fruitlessRounds = 0;
+  #idleRounds = 0;
   #isClosed = false;
 
-  constructor(parts: {
+  constructor(options: {
     readonly generator: Generator;
     readonly clock: Clock;
     readonly clients: number;
   }) {
-    this.#generator = parts.generator;
-    this.#clock = parts.clock;
-    this.#clients = parts.clients;
+    this.#generator = options.generator;
+    this.#clock = options.clock;
+    this.#clients = options.clients;
   }
 
   /**
@@ -54,7 +54,7 @@ export class Dispatcher {
       const draw = this.#generator.next({ process, client, nowNs });
       switch (draw.type) {
         case 'invoke':
-          this.#fruitlessRounds = 0;
+          this.#idleRounds = 0;
           return { invocation: draw.invocation, heldUntilNs };
         case 'done':
           this.close();
@@ -102,7 +102,7 @@ export class Dispatcher {
   async #waitForCompletion(signal: AbortSignal): Promise<void> {
     this.#waitingForCompletion++;
     try {
-      if (this.#waitingForCompletion === this.#clients) this.#askAgain();
+      if (this.#waitingForCompletion === this.#clients) this.#pollAgain();
       if (signal.aborted) return;
       await new Promise<void>((resolve) => {
         signal.addEventListener('abort', () => resolve(), { once: true });
@@ -116,8 +116,8 @@ export class Dispatcher {
    * Makes every client poll the generator again when all wait for a completion that cannot come. A
    * poll by one client may have changed the result for another, for example by ending a phase.
    */
-  #askAgain(): void {
-    if (++this.#fruitlessRounds > FRUITLESS_ROUNDS_MAX) {
+  #pollAgain(): void {
+    if (++this.#idleRounds > IDLE_ROUNDS_MAX) {
       throw new InvariantError(
         'deadlock: every client waits for a completion, but no operation is in flight',
       );
@@ -125,7 +125,7 @@ export class Dispatcher {
     this.#wake(() => true);
   }
 
-  #wake(isMeant: (waiter: Waiter) => boolean): void {
-    for (const waiter of this.#waiters) if (isMeant(waiter)) waiter.woken.abort();
+  #wake(shouldWake: (waiter: Waiter) => boolean): void {
+    for (const waiter of this.#waiters) if (shouldWake(waiter)) waiter.woken.abort();
   }
 }

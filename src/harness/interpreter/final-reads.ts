@@ -10,11 +10,11 @@ import type { ClientPorts } from './ports.ts';
  * immediate, so the pause after each doubles, which gives a node seconds to find its leader.
  */
 const UNANSWERED_MAX = 3;
-const REFUSED_MAX = 10;
+const FAILED_MAX = 10;
 const PAUSE_NS_MAX = SECOND;
 
 /** The results of the final reads on one node. */
-export interface FinalAnswers {
+export interface FinalReadResult {
   readonly node: NodeId;
   /** The number of planned reads. Fewer were sent if the node kept failing. */
   readonly reads: number;
@@ -37,40 +37,42 @@ export interface FinalReadsOptions extends ClientPorts {
  * there. It does not show what a node has on its own disk: a linearizable read is forwarded to the
  * leader or confirmed by it. Stale reads do show that.
  */
-export async function askEveryNode(options: FinalReadsOptions): Promise<readonly FinalAnswers[]> {
+export async function readFromEveryNode(
+  options: FinalReadsOptions,
+): Promise<readonly FinalReadResult[]> {
   const { nodes, firstProcess } = options;
-  const answers = nodes.map(async (node, i) => {
+  const results = nodes.map(async (node, i) => {
     await using client = new LogicalClient(options, () => node, firstProcess + i, nodes.length);
-    return await askOne(client, node, options);
+    return await readFromNode(client, node, options);
   });
   // Wait for all nodes even if one fails: no client may still write to the history afterwards.
-  const settled = await Promise.allSettled(answers);
-  return settled.map((answer) => {
-    if (answer.status === 'rejected') throw answer.reason;
-    return answer.value;
+  const settled = await Promise.allSettled(results);
+  return settled.map((result) => {
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
   });
 }
 
-async function askOne(
+async function readFromNode(
   client: LogicalClient,
   node: NodeId,
   { invocations, clock, pauseAfterFailNs, signal }: FinalReadsOptions,
-): Promise<FinalAnswers> {
-  let [ok, unanswered, refused] = [0, 0, 0];
+): Promise<FinalReadResult> {
+  let [ok, unanswered, failed] = [0, 0, 0];
   let error: string | undefined;
   for (const invocation of invocations) {
-    if (signal.aborted || unanswered >= UNANSWERED_MAX || refused >= REFUSED_MAX) break;
+    if (signal.aborted || unanswered >= UNANSWERED_MAX || failed >= FAILED_MAX) break;
     const completion = await client.perform(invocation);
     switch (completion.type) {
       case 'ok':
         ok++;
-        [unanswered, refused] = [0, 0];
+        [unanswered, failed] = [0, 0];
         continue;
       case 'info':
         unanswered++;
         break;
       case 'fail':
-        await clock.sleep(Math.min(pauseAfterFailNs * 2 ** refused++, PAUSE_NS_MAX), signal);
+        await clock.sleep(Math.min(pauseAfterFailNs * 2 ** failed++, PAUSE_NS_MAX), signal);
         break;
       default:
         assertNever(completion);

@@ -9,14 +9,14 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
-import { askEveryNode } from './final-reads.ts';
+import { readFromEveryNode } from './final-reads.ts';
 import { interpret, type InterpreterOptions } from './interpreter.ts';
 import { closedLoop, openLoop } from './pace.ts';
 
 /** Produces the response to an operation in a test. */
-type Answer = (invocation: Invocation, node: NodeId, count: number) => Promise<Completion>;
+type Responder = (invocation: Invocation, node: NodeId, count: number) => Promise<Completion>;
 
-function bench(answer: Answer, change: Partial<InterpreterOptions> = {}) {
+function setUp(respond: Responder, change: Partial<InterpreterOptions> = {}) {
   const clock = new SimulatedClock();
   const events: HistoryEvent[] = [];
   const finished: FinishedOperation[] = [];
@@ -29,7 +29,7 @@ function bench(answer: Answer, change: Partial<InterpreterOptions> = {}) {
   let count = 0;
   const connect = (node: NodeId): Client => {
     const client: Client = {
-      invoke: (invocation) => answer(invocation, node, count++),
+      invoke: (invocation) => respond(invocation, node, count++),
       [Symbol.asyncDispose]: async () => void open.delete(client),
     };
     open.add(client);
@@ -65,7 +65,7 @@ function bench(answer: Answer, change: Partial<InterpreterOptions> = {}) {
 const ok: Completion = { type: 'ok', value: null };
 
 test('clients are assigned to nodes round-robin, and each performs one operation at a time', async () => {
-  const { clock, events, runFor, open } = bench(async () => {
+  const { clock, events, runFor, open } = setUp(async () => {
     await clock.sleep(10 * MILLISECOND);
     return ok;
   });
@@ -87,7 +87,7 @@ test('clients are assigned to nodes round-robin, and each performs one operation
 
 test('an invocation is recorded before the client sends it', async () => {
   const seen: boolean[] = [];
-  const { clock, events, runFor } = bench(async ({ value }) => {
+  const { clock, events, runFor } = setUp(async ({ value }) => {
     const last = events.findLast((event) => event.value === value);
     seen.push(last?.type === 'invoke');
     await clock.sleep(50 * MILLISECOND);
@@ -98,7 +98,7 @@ test('an invocation is recorded before the client sends it', async () => {
 });
 
 test('after an operation ends as info, its client gets a new process id and a new connection to the same node', async () => {
-  const { clock, events, runFor, open } = bench(
+  const { clock, events, runFor, open } = setUp(
     async (_, __, count) => {
       expect(open.size).toBe(1);
       await clock.sleep(10 * MILLISECOND);
@@ -115,7 +115,7 @@ test('after an operation ends as info, its client gets a new process id and a ne
 
 test('a process id is never used again after an info completion, and never shared by clients', async () => {
   const random = makeRandom('ids');
-  const { clock, events, runFor } = bench(async () => {
+  const { clock, events, runFor } = setUp(async () => {
     await clock.sleep(random.integer(1, 30) * MILLISECOND);
     return random.float() < 0.3 ? { type: 'info', error: 'reset' } : ok;
   });
@@ -132,7 +132,7 @@ test('a process id is never used again after an info completion, and never share
 });
 
 test('a client pauses after each failed operation', async () => {
-  const { events, runFor } = bench(async () => ({ type: 'fail', error: 'ECONNREFUSED' }), {
+  const { events, runFor } = setUp(async () => ({ type: 'fail', error: 'ECONNREFUSED' }), {
     concurrency: 1,
   });
   await runFor(SECOND);
@@ -140,7 +140,7 @@ test('a client pauses after each failed operation', async () => {
 });
 
 test('operations in flight at the end of the run are awaited and recorded', async () => {
-  const { clock, events, runFor } = bench(async () => {
+  const { clock, events, runFor } = setUp(async () => {
     await clock.sleep(800 * MILLISECOND);
     return ok;
   });
@@ -151,7 +151,7 @@ test('operations in flight at the end of the run are awaited and recorded', asyn
 });
 
 test('an error thrown by a client ends the run, and its operation stays open', async () => {
-  const { clock, events, runFor, open } = bench(async (_, __, count) => {
+  const { clock, events, runFor, open } = setUp(async (_, __, count) => {
     await clock.sleep(10 * MILLISECOND);
     if (count === 9) throw new TypeError('a bug');
     return ok;
@@ -163,13 +163,13 @@ test('an error thrown by a client ends the run, and its operation stays open', a
 });
 
 test('a client that ignores its deadline fails the run instead of blocking it forever', async () => {
-  const { clock, runFor } = bench(() => new Promise(() => undefined));
+  const { clock, runFor } = setUp(() => new Promise(() => undefined));
   await expect(runFor(SECOND)).rejects.toThrow('deadline');
   expect(clock.now()).toBe(4 * SECOND);
 });
 
 test('a client does not fail for missing its deadline while the whole process was suspended', async () => {
-  const { clock, options, stop } = bench(async () => {
+  const { clock, options, stop } = setUp(async () => {
     await clock.sleep(4.2 * SECOND);
     return ok;
   });
@@ -183,7 +183,7 @@ test('a client does not fail for missing its deadline while the whole process wa
 });
 
 test('an open loop maintains its rate and measures latency from the intended start', async () => {
-  const { clock, finished, options, stop } = bench(async (_, __, count) => {
+  const { clock, finished, options, stop } = setUp(async (_, __, count) => {
     // The third operation blocks the only client for half a second.
     await clock.sleep(count === 2 ? 500 * MILLISECOND : MILLISECOND);
     return ok;
@@ -199,9 +199,11 @@ test('an open loop maintains its rate and measures latency from the intended sta
 });
 
 test('every final read is sent to every node, with a separate process id per node', async () => {
-  const { clock, events, options } = bench(async () => ok);
+  const { clock, events, options } = setUp(async () => ok);
   const invocations = ['a', 'b'].map((key) => ({ f: 'read', key, value: null }));
-  const answers = await clock.drive(askEveryNode({ ...options, invocations, firstProcess: 40 }));
+  const answers = await clock.drive(
+    readFromEveryNode({ ...options, invocations, firstProcess: 40 }),
+  );
   expect(answers).toEqual(
     options.nodes.map((node) => ({ node, reads: 2, ok: 2, error: undefined })),
   );
@@ -217,7 +219,7 @@ test('every final read is sent to every node, with a separate process id per nod
 });
 
 test('final reads give up on a node that does not respond', async () => {
-  const { clock, events, options, open } = bench(async (_, node) =>
+  const { clock, events, options, open } = setUp(async (_, node) =>
     node === 'n2' ? { type: 'info', error: 'timeout' } : ok,
   );
   const invocations = Array.from({ length: 32 }, (_, i) => ({
@@ -225,7 +227,9 @@ test('final reads give up on a node that does not respond', async () => {
     key: `${i}`,
     value: null,
   }));
-  const answers = await clock.drive(askEveryNode({ ...options, invocations, firstProcess: 0 }));
+  const answers = await clock.drive(
+    readFromEveryNode({ ...options, invocations, firstProcess: 0 }),
+  );
   expect(answers.map(({ ok }) => ok)).toEqual([32, 0, 32]);
   expect(answers[1]).toMatchObject({ reads: 32, error: 'timeout' });
   const unanswered = events.filter(({ type }) => type === 'info');
@@ -234,11 +238,13 @@ test('final reads give up on a node that does not respond', async () => {
 });
 
 test('final reads give a failing node several seconds to find its leader', async () => {
-  const { clock, options } = bench(async (_, node) =>
+  const { clock, options } = setUp(async (_, node) =>
     node === 'n2' && clock.now() < 3 * SECOND ? { type: 'fail', error: '503 no leader' } : ok,
   );
   const invocations = Array.from({ length: 32 }, (_, i) => ({ f: 'read', key: `${i}`, value: 0 }));
-  const answers = await clock.drive(askEveryNode({ ...options, invocations, firstProcess: 0 }));
+  const answers = await clock.drive(
+    readFromEveryNode({ ...options, invocations, firstProcess: 0 }),
+  );
   expect(answers[1]).toMatchObject({ error: '503 no leader' });
   expect(answers[1]?.ok).toBeGreaterThan(20);
 });
@@ -246,7 +252,7 @@ test('final reads give a failing node several seconds to find its leader', async
 test('the same seed in the same simulation gives the same history', async () => {
   const once = async (): Promise<readonly HistoryEvent[]> => {
     const random = makeRandom('sim');
-    const { clock, events, runFor } = bench(async () => {
+    const { clock, events, runFor } = setUp(async () => {
       await clock.sleep(random.integer(1, 20) * MILLISECOND);
       return random.float() < 0.1 ? { type: 'info', error: 'reset' } : ok;
     });
@@ -260,9 +266,9 @@ test('the fake store completes operations as fail on a dead node and as info on 
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3);
   await store.processes.kill(nodeId('n2'));
-  const ask = (name: string) =>
+  const sendRead = (name: string) =>
     store.client(nodeId(name)).invoke({ f: 'read', value: null }, SECOND);
-  const answers = await clock.drive(Promise.all(['n1', 'n2'].map(ask)));
+  const answers = await clock.drive(Promise.all(['n1', 'n2'].map(sendRead)));
   expect(answers.map(({ type }) => type)).toEqual(['ok', 'fail']);
   await store.links.cut(
     ['n1', 'n2'].flatMap((other) => [
@@ -270,5 +276,5 @@ test('the fake store completes operations as fail on a dead node and as info on 
       { from: nodeId('n3'), to: nodeId(other) },
     ]),
   );
-  expect((await clock.drive(ask('n3'))).type).toBe('info');
+  expect((await clock.drive(sendRead('n3'))).type).toBe('info');
 });

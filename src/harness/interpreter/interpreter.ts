@@ -6,13 +6,13 @@ import { SECOND } from '../../lib/duration.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { LogicalClient } from './logical-client.ts';
 import type { Pace } from './pace.ts';
-import { boundTo, type Placement } from './placement.ts';
+import { assignRoundRobin, type Placement } from './placement.ts';
 import type { ClientPorts } from './ports.ts';
 
 /** A client counts as stuck if it has not completed this long after its deadline. */
 const GRACE_NS = 2 * SECOND;
 /** The grace period is split into steps, so that a process suspension uses up only one. */
-const GRACE_PARTS = 10;
+const GRACE_STEPS = 10;
 
 export interface InterpreterOptions extends ClientPorts {
   readonly generator: Generator;
@@ -21,7 +21,7 @@ export interface InterpreterOptions extends ClientPorts {
   /** The number of logical clients. */
   readonly concurrency: number;
   /** Chooses the node for each operation; by default clients are assigned to nodes round-robin. */
-  readonly place?: Placement | undefined;
+  readonly chooseNode?: Placement | undefined;
   /** After an abort no new operation starts, but operations in flight are awaited. */
   readonly signal: AbortSignal;
 }
@@ -43,18 +43,18 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
   const dispatcher = new Dispatcher({ generator: options.generator, clock, clients: concurrency });
   if (stop.aborted) dispatcher.close();
   else stop.addEventListener('abort', () => dispatcher.close(), { once: true });
-  const place = options.place ?? boundTo(nodes);
+  const chooseNode = options.chooseNode ?? assignRoundRobin(nodes);
   const clients = Array.from({ length: concurrency }, (_, slot) => {
-    return new LogicalClient(options, (one) => place(slot, one), slot, concurrency);
+    return new LogicalClient(options, (one) => chooseNode(slot, one), slot, concurrency);
   });
   const working = clients.map(async (client, slot) => {
     try {
-      await work({ client, slot, dispatcher, options, stop });
+      await runClient({ client, slot, dispatcher, options, stop });
     } catch (error) {
       failed.abort(error);
     }
   });
-  const limit = unfinishedAfter(deadlineNs + GRACE_NS, { clock, stop, done: done.signal });
+  const limit = enforceShutdownDeadline(deadlineNs + GRACE_NS, { clock, stop, done: done.signal });
   try {
     await Promise.race([Promise.all(working), limit]);
   } finally {
@@ -65,7 +65,7 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
   return Math.max(...clients.map((client) => client.process)) + 1;
 }
 
-async function work({
+async function runClient({
   client,
   slot,
   dispatcher,
@@ -105,12 +105,12 @@ async function work({
 }
 
 /** Rejects if `done` does not abort within the limit after `stop` has aborted. */
-async function unfinishedAfter(
+async function enforceShutdownDeadline(
   limitNs: number,
   { clock, stop, done }: { clock: Clock; stop: AbortSignal; done: AbortSignal },
 ): Promise<void> {
   await aborted(AbortSignal.any([stop, done]));
-  for (let i = 0; i < GRACE_PARTS; i++) await clock.sleep(limitNs / GRACE_PARTS, done);
+  for (let i = 0; i < GRACE_STEPS; i++) await clock.sleep(limitNs / GRACE_STEPS, done);
   if (!done.aborted) throw new InvariantError('a client missed the deadline of its operation');
 }
 

@@ -9,7 +9,7 @@ import type { ClientPorts } from './ports.ts';
  */
 export class LogicalClient implements AsyncDisposable {
   readonly #ports: ClientPorts;
-  readonly #place: (invocation: Invocation) => NodeId;
+  readonly #chooseNode: (invocation: Invocation) => NodeId;
   /** The step between this client's process ids. It equals the client count, so ids are unique. */
   readonly #stride: number;
   #process: number;
@@ -17,12 +17,12 @@ export class LogicalClient implements AsyncDisposable {
 
   constructor(
     ports: ClientPorts,
-    place: (invocation: Invocation) => NodeId,
+    chooseNode: (invocation: Invocation) => NodeId,
     process: number,
     stride: number,
   ) {
     this.#ports = ports;
-    this.#place = place;
+    this.#chooseNode = chooseNode;
     this.#process = process;
     this.#stride = stride;
   }
@@ -41,8 +41,8 @@ export class LogicalClient implements AsyncDisposable {
    */
   async perform(invocation: Invocation, intendedNs?: number): Promise<Completion> {
     const { recorder, deadlineNs } = this.#ports;
-    const node = this.#place(invocation);
-    const client = this.#clientOf(node);
+    const node = this.#chooseNode(invocation);
+    const client = this.#getConnection(node);
     const started = recorder.invoke({ process: this.#process, node, invocation, intendedNs });
     const completion = await client.invoke(invocation, deadlineNs);
     recorder.complete(started, completion);
@@ -65,7 +65,7 @@ export class LogicalClient implements AsyncDisposable {
     if (errors.length > 0) throw errors[0];
   }
 
-  #clientOf(node: NodeId): Client {
+  #getConnection(node: NodeId): Client {
     const known = this.#clients.get(node);
     if (known !== undefined) return known;
     const client = this.#ports.connect(node);

@@ -19,7 +19,7 @@ const DURATION_NS = 30 * SECOND;
 const HALF_RATE = 500;
 
 /** Returns when the server finishes an operation that it starts at `ns`, including stalls. */
-function workedOff(ns: number): number {
+function completionTimeNs(ns: number): number {
   const phaseNs = ns % PERIOD_NS;
   const startNs = phaseNs < WORKING_NS ? ns : ns - phaseNs + PERIOD_NS;
   const leftNs = WORKING_NS - (startNs % PERIOD_NS);
@@ -32,7 +32,7 @@ function impliedLatencies(): number[] {
   let freeNs = 0;
   for (let i = 0; (i * SECOND) / HALF_RATE < DURATION_NS; i++) {
     const dueNs = (i * SECOND) / HALF_RATE;
-    freeNs = workedOff(Math.max(dueNs, freeNs));
+    freeNs = completionTimeNs(Math.max(dueNs, freeNs));
     latencies.push(freeNs - dueNs);
   }
   return latencies;
@@ -51,7 +51,7 @@ async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => P
   let freeNs = 0;
   const connect = (): Client => ({
     async invoke() {
-      freeNs = workedOff(Math.max(clock.now(), freeNs));
+      freeNs = completionTimeNs(Math.max(clock.now(), freeNs));
       await clock.sleep(freeNs - clock.now());
       return ok;
     },
@@ -121,8 +121,8 @@ test('an open loop with too few clients starts operations late but measures the 
   const invokes = lines
     .map((line): { type: string; time: number; intended?: number } => JSON.parse(line))
     .filter(({ type }) => type === 'invoke');
-  const meant = invokes.map(({ time, intended = time }) => intended);
-  expect(meant.toSorted((a, b) => a - b)).toEqual(
+  const intendedTimes = invokes.map(({ time, intended = time }) => intended);
+  expect(intendedTimes.toSorted((a, b) => a - b)).toEqual(
     finished.map(({ intendedNs }) => intendedNs).toSorted((a, b) => a - b),
   );
   expect(invokes.filter(({ intended }) => intended !== undefined).length).toBeGreaterThan(1_000);

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
-import { placement, type PlacementParts, type ReadFrom } from './placement.ts';
+import { createPlacement, type PlacementOptions, type ReadFrom } from './placement.ts';
 
 const names = (...all: readonly string[]): readonly NodeId[] => all.map(nodeId);
 const NODES = names('n1', 'n2', 'n3', 'n4', 'n5');
 const read = { f: 'read', value: null };
 const write = { f: 'write', value: 1 };
 
-function placed(readFrom: ReadFrom = 'any') {
+function setUpPlacement(readFrom: ReadFrom = 'any') {
   const state = { members: NODES, leader: nodeId('n2') as NodeId | undefined, nowNs: 0 };
-  const parts: PlacementParts = {
+  const options: PlacementOptions = {
     nodes: NODES,
     members: () => state.members,
     leader: () => state.leader,
@@ -18,20 +18,20 @@ function placed(readFrom: ReadFrom = 'any') {
     nowNs: () => state.nowNs,
     lingerNs: 1000,
   };
-  const place = placement(parts);
+  const chooseNode = createPlacement(options);
   const all = (what: typeof read | typeof write): string =>
-    Array.from({ length: 7 }, (_, client) => place(client, what)).join(' ');
+    Array.from({ length: 7 }, (_, client) => chooseNode(client, what)).join(' ');
   return { state, all };
 }
 
 test('clients are assigned to nodes round-robin for both reads and writes', () => {
-  const { all } = placed();
+  const { all } = setUpPlacement();
   expect(all(read)).toBe('n1 n2 n3 n4 n5 n1 n2');
   expect(all(write)).toBe(all(read));
 });
 
 test('clients of a node that was never a member use a member instead, and no other client moves', () => {
-  const { state, all } = placed();
+  const { state, all } = setUpPlacement();
   state.members = names('n1', 'n2', 'n3');
   expect(all(write)).toBe('n1 n2 n3 n1 n2 n1 n2');
   state.members = names('n1', 'n2', 'n3', 'n5');
@@ -39,7 +39,7 @@ test('clients of a node that was never a member use a member instead, and no oth
 });
 
 test('clients keep using a removed node for the linger time and then move to a member', () => {
-  const { state, all } = placed();
+  const { state, all } = setUpPlacement();
   all(write);
   state.members = names('n1', 'n3', 'n4', 'n5');
   state.nowNs = 1000;
@@ -49,13 +49,13 @@ test('clients keep using a removed node for the linger time and then move to a m
 });
 
 test('clients keep their assigned nodes while the membership is unknown', () => {
-  const { state, all } = placed();
+  const { state, all } = setUpPlacement();
   state.members = [];
   expect(all(write)).toBe('n1 n2 n3 n4 n5 n1 n2');
 });
 
 test('leader reads follow the leader, and go to the last known leader while there is none', () => {
-  const { state, all } = placed('leader');
+  const { state, all } = setUpPlacement('leader');
   expect(all(write)).toBe('n1 n2 n3 n4 n5 n1 n2');
   expect(all(read)).toBe('n2 n2 n2 n2 n2 n2 n2');
   state.leader = undefined;
@@ -65,7 +65,7 @@ test('leader reads follow the leader, and go to the last known leader while ther
 });
 
 test("follower reads from the leader's clients are spread over the other nodes", () => {
-  const { state, all } = placed('follower');
+  const { state, all } = setUpPlacement('follower');
   expect(all(read)).toBe('n1 n3 n3 n4 n5 n1 n4');
   state.leader = nodeId('n1');
   expect(all(read)).toBe('n2 n2 n3 n4 n5 n3 n2');
@@ -73,7 +73,7 @@ test("follower reads from the leader's clients are spread over the other nodes",
 });
 
 test('follower reads go to the leader when it is the only member', () => {
-  const { state, all } = placed('follower');
+  const { state, all } = setUpPlacement('follower');
   state.members = names('n1');
   state.leader = nodeId('n1');
   expect(all(read)).toBe('n1 n1 n1 n1 n1 n1 n1');
@@ -81,7 +81,7 @@ test('follower reads go to the leader when it is the only member', () => {
 
 test('leader and follower reads go where writes go until a leader is known', () => {
   for (const readFrom of ['leader', 'follower'] as const) {
-    const { state, all } = placed(readFrom);
+    const { state, all } = setUpPlacement(readFrom);
     state.leader = undefined;
     expect(all(read)).toBe(all(write));
   }

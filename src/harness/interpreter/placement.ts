@@ -12,7 +12,7 @@ export type ReadFrom = (typeof READ_FROM)[number];
 /** Chooses the node for a client's operation. The choice is stable while the cluster is. */
 export type Placement = (client: number, invocation: Invocation) => NodeId;
 
-export interface PlacementParts {
+export interface PlacementOptions {
   readonly nodes: readonly NodeId[];
   /** Returns the current members. */
   readonly members: () => readonly NodeId[];
@@ -26,7 +26,7 @@ export interface PlacementParts {
 }
 
 /** Assigns clients to the nodes round-robin, whether or not the nodes are members. */
-export function boundTo(nodes: readonly NodeId[]): (client: number) => NodeId {
+export function assignRoundRobin(nodes: readonly NodeId[]): (client: number) => NodeId {
   return (client) => defined(nodes[client % nodes.length], 'a node for every client');
 }
 
@@ -34,20 +34,20 @@ export function boundTo(nodes: readonly NodeId[]): (client: number) => NodeId {
  * Assigns clients to all nodes round-robin, and reassigns those of non-members to members. Every
  * member thus has clients, and no other client moves when the membership changes.
  */
-export function placement(parts: PlacementParts): Placement {
-  const { nodes, members, leader, readFrom, isRead, nowNs, lingerNs } = parts;
+export function createPlacement(options: PlacementOptions): Placement {
+  const { nodes, members, leader, readFrom, isRead, nowNs, lingerNs } = options;
   const memberAtNs = new Map<NodeId, number>();
   let lastLeader: NodeId | undefined;
-  const home = (client: number): NodeId => {
-    const own = boundTo(nodes)(client);
+  const assignedNode = (client: number): NodeId => {
+    const own = assignRoundRobin(nodes)(client);
     const now = members();
     if (now.length === 0) return own;
     for (const node of now) memberAtNs.set(node, nowNs());
     const isNear = nowNs() - (memberAtNs.get(own) ?? -Infinity) <= lingerNs;
-    return isNear ? own : boundTo(now)(client);
+    return isNear ? own : assignRoundRobin(now)(client);
   };
   return (client, { f }) => {
-    const bound = home(client);
+    const bound = assignedNode(client);
     if (readFrom === 'any' || !isRead(f)) return bound;
     lastLeader = leader() ?? lastLeader;
     if (lastLeader === undefined) return bound;
@@ -56,7 +56,9 @@ export function placement(parts: PlacementParts): Placement {
         return lastLeader;
       case 'follower': {
         const others = members().filter((node) => node !== lastLeader);
-        return bound !== lastLeader || others.length === 0 ? bound : boundTo(others)(client);
+        return bound !== lastLeader || others.length === 0
+          ? bound
+          : assignRoundRobin(others)(client);
       }
       default:
         return assertNever(readFrom);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
-import type { Generator, Source } from '../../contracts/workload.ts';
+import type { Generator, OperationSource } from '../../contracts/workload.ts';
 import { atMost, each, limit } from '../../../workloads/generator/base.ts';
 import { phases, stagger, untilOk } from '../../../workloads/generator/testing/waiting-sources.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
@@ -13,14 +13,14 @@ import { closedLoop, openLoop, type Pace } from './pace.ts';
 
 const LATENCY_NS = 10 * MILLISECOND;
 const ok: Completion = { type: 'ok', value: null };
-const endless = (f: string): Source => each(() => ({ f, value: null }));
-const some = (f: string, count: number): Source => limit(count, endless(f));
+const endless = (f: string): OperationSource => each(() => ({ f, value: null }));
+const some = (f: string, count: number): OperationSource => limit(count, endless(f));
 
-function bench(
-  source: Source,
-  parts: { concurrency?: number; answer?: (asked: Invocation) => Completion } = {},
+function setUp(
+  source: OperationSource,
+  options: { concurrency?: number; respond?: (invocation: Invocation) => Completion } = {},
 ) {
-  const { concurrency = 4, answer = () => ok } = parts;
+  const { concurrency = 4, respond = () => ok } = options;
   const clock = new SimulatedClock();
   const finished: FinishedOperation[] = [];
   const recorder = new HistoryRecorder({
@@ -43,7 +43,7 @@ function bench(
         connect: () => ({
           async invoke(invocation) {
             await clock.sleep(LATENCY_NS);
-            return answer(invocation);
+            return respond(invocation);
           },
           [Symbol.asyncDispose]: async () => undefined,
         }),
@@ -63,28 +63,28 @@ function bench(
 }
 
 test('clients stop as soon as the generator has no more operations', async () => {
-  const { clock, run, finished } = bench(some('a', 9));
+  const { clock, run, finished } = setUp(some('a', 9));
   await run(3_600 * SECOND);
   expect(finished).toHaveLength(9);
   expect(clock.now()).toBe(3 * LATENCY_NS);
 });
 
 test('a client that waits for a time stops at once when the signal aborts', async () => {
-  const { clock, run, finished } = bench(stagger(1e15, endless('a'), makeRandom('slow')));
+  const { clock, run, finished } = setUp(stagger(1e15, endless('a'), makeRandom('slow')));
   await run(SECOND);
   expect(finished).toHaveLength(1);
   expect(clock.now()).toBe(SECOND);
 });
 
 test('a client that waits for a completion continues when it comes, or stops when the signal aborts', async () => {
-  const { clock, run, finished } = bench(atMost(1, endless('a')), { concurrency: 2 });
+  const { clock, run, finished } = setUp(atMost(1, endless('a')), { concurrency: 2 });
   await run(SECOND);
   expect(finished).toHaveLength(100);
   expect(clock.now()).toBe(SECOND);
 });
 
 test('a phase of the workload begins for all clients at the last completion of the phase before', async () => {
-  const { run, of } = bench(phases(some('a', 5), some('b', 4)));
+  const { run, of } = setUp(phases(some('a', 5), some('b', 4)));
   await run(SECOND);
   expect(of('a').map(({ completedNs }) => completedNs / LATENCY_NS)).toEqual([1, 1, 1, 1, 2]);
   expect(of('b').map(({ invokedNs }) => invokedNs / LATENCY_NS)).toEqual([2, 2, 2, 2]);
@@ -93,7 +93,7 @@ test('a phase of the workload begins for all clients at the last completion of t
 test('a phase with a time limit ends on time, even while other clients wait for completions', async () => {
   // Client 1 waits for a completion that never comes, while client 0 waits for the time limit.
   const once = some('a', 1);
-  const first: Source = {
+  const first: OperationSource = {
     next(request) {
       if (request.nowNs >= SECOND) return { type: 'done' };
       if (request.client === 0) return { type: 'wait', untilNs: SECOND, orCompletion: false };
@@ -101,7 +101,7 @@ test('a phase with a time limit ends on time, even while other clients wait for 
       return draw.type === 'done' ? { type: 'wait', untilNs: Infinity, orCompletion: true } : draw;
     },
   };
-  const { run, of } = bench(phases(first, some('c', 2)), { concurrency: 2 });
+  const { run, of } = setUp(phases(first, some('c', 2)), { concurrency: 2 });
   await run(10 * SECOND);
   expect([of('a').length, of('c').length]).toEqual([1, 2]);
   expect(of('c')[0]?.invokedNs).toBe(SECOND);
@@ -109,9 +109,9 @@ test('a phase with a time limit ends on time, even while other clients wait for 
 
 test('the generator receives completions, so untilOk can repeat an operation until it succeeds', async () => {
   let tried = 0;
-  const { run, of } = bench(phases(untilOk(endless('try')), some('after', 1)), {
+  const { run, of } = setUp(phases(untilOk(endless('try')), some('after', 1)), {
     concurrency: 1,
-    answer: ({ f }) => (f === 'try' && ++tried < 5 ? { type: 'info', error: 'reset' } : ok),
+    respond: ({ f }) => (f === 'try' && ++tried < 5 ? { type: 'info', error: 'reset' } : ok),
   });
   await run(10 * SECOND);
   expect(of('try').map(({ completion }) => completion.type)).toEqual([
@@ -122,15 +122,17 @@ test('the generator receives completions, so untilOk can repeat an operation unt
 });
 
 test('a deadlock among waiting clients fails the run instead of blocking it', async () => {
-  const never: Source = { next: () => ({ type: 'wait', untilNs: Infinity, orCompletion: true }) };
-  await expect(bench(never).run(SECOND)).rejects.toThrow('deadlock');
-  const past: Source = { next: () => ({ type: 'wait', untilNs: 0, orCompletion: false }) };
-  await expect(bench(past).run(SECOND)).rejects.toThrow('in the past');
+  const never: OperationSource = {
+    next: () => ({ type: 'wait', untilNs: Infinity, orCompletion: true }),
+  };
+  await expect(setUp(never).run(SECOND)).rejects.toThrow('deadlock');
+  const past: OperationSource = { next: () => ({ type: 'wait', untilNs: 0, orCompletion: false }) };
+  await expect(setUp(past).run(SECOND)).rejects.toThrow('in the past');
 });
 
 test('an open loop does not count operations as late while the generator delays them', async () => {
   const source = phases(some('a', 1), stagger(50 * MILLISECOND, some('b', 20), makeRandom('x')));
-  const { clock, run, finished } = bench(source);
+  const { clock, run, finished } = setUp(source);
   await run(10 * SECOND, openLoop(clock, 1_000));
   expect(finished).toHaveLength(21);
   // One operation may be late: the client that ended the first phase took its next turn first.

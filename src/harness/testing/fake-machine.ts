@@ -1,23 +1,23 @@
 import type {
   ClockControl,
-  ClockLook,
-  Moment,
-  NodeLook,
+  ClockObservation,
+  ObservationMoment,
+  NodeObservation,
   ResourceControl,
-  SeenFault,
-  ShortageLook,
+  ObservedFault,
+  ResourceObservation,
 } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 
 /** Fake clock and resource faults. They only report their expected effects. */
 export class FakeMachine {
   /** The number of active faults. */
-  inForce = 0;
+  active = 0;
   readonly #aheadNs = new Map<NodeId, number>();
 
   readonly clocks: ClockControl = {
     jump: async (nodes, aheadNs) => {
-      const observe = (node: NodeId, moment: Moment): ClockLook => {
+      const observe = (node: NodeId, moment: ObservationMoment): ClockObservation => {
         return { type: 'clock', node, moment, aheadNs: this.#aheadNs.get(node) ?? 0 };
       };
       return this.#begin(nodes, observe, (sign) => {
@@ -37,37 +37,37 @@ export class FakeMachine {
 
   #begin(
     nodes: readonly NodeId[],
-    observe: (node: NodeId, moment: Moment) => NodeLook,
+    observe: (node: NodeId, moment: ObservationMoment) => NodeObservation,
     change: (sign: 1 | -1) => void = () => {},
-  ): SeenFault {
-    const seen: NodeLook[] = [];
-    const lookAll = (moment: Moment): void => {
+  ): ObservedFault {
+    const seen: NodeObservation[] = [];
+    const observeAll = (moment: ObservationMoment): void => {
       for (const node of nodes) seen.push(observe(node, moment));
     };
-    lookAll('before');
+    observeAll('before');
     change(1);
-    this.inForce++;
+    this.active++;
     return {
       seen,
-      look: async () => lookAll('in-force'),
+      probe: async () => observeAll('in-force'),
       [Symbol.asyncDispose]: async () => {
         change(-1);
-        this.inForce--;
-        lookAll('healed');
+        this.active--;
+        observeAll('healed');
       },
     };
   }
 }
 
 /** Reports a CPU or memory shortage on a node, except in the observation before the fault. */
-function shortage(inForce: Partial<ShortageLook>) {
-  return (node: NodeId, moment: Moment): ShortageLook => ({
+function shortage(active: Partial<ResourceObservation>) {
+  return (node: NodeId, moment: ObservationMoment): ResourceObservation => ({
     type: 'shortage',
     node,
     moment,
     throttledNs: 0,
     memoryLeftBytes: null,
     isKilled: false,
-    ...(moment === 'before' ? {} : inForce),
+    ...(moment === 'before' ? {} : active),
   });
 }

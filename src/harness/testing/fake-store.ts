@@ -2,14 +2,14 @@ import type { Json } from '../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
-import { withSteering } from '../../clusters/steering.ts';
+import { withAdminOperations } from '../../clusters/admin-operations.ts';
 import type {
   AdminOutcome,
   Cluster,
   DamageControl,
   DiskControl,
   DiskFault,
-  DiskLook,
+  DiskObservation,
   HookCall,
   HookControl,
   LinkControl,
@@ -62,9 +62,9 @@ export class FakeStore {
   #lostSinceNs: number | undefined;
   #hooked = 0;
   /** When true, no leader is elected any more. */
-  electsNobody = false;
+  blocksElections = false;
   /** The nodes that do not respond to probes. */
-  readonly mute: Set<NodeId> = new Set();
+  readonly unresponsive: Set<NodeId> = new Set();
   /** If set, membership and leader change requests fail with this error. */
   refusesAdmin: string | undefined;
   /** If true, a removed leader reports the new membership once and then steps down. */
@@ -99,13 +99,13 @@ export class FakeStore {
   }
 
   get cuts(): number {
-    return this.#inForce().filter(({ delayNs }) => delayNs === Infinity).length;
+    return this.#activeLinkFaults().filter(({ delayNs }) => delayNs === Infinity).length;
   }
 
   /** The number of active pauses, slow links, scripts and machine faults. */
   get impaired(): number {
-    const links = this.#inForce().length - this.cuts;
-    return this.#paused.size + links + this.#hooked + this.machine.inForce;
+    const links = this.#activeLinkFaults().length - this.cuts;
+    return this.#paused.size + links + this.#hooked + this.machine.active;
   }
 
   get down(): readonly NodeId[] {
@@ -125,8 +125,8 @@ export class FakeStore {
 
   /** Elects another leader without any fault. */
   depose(): void {
-    const heir = this.#voters[(this.#voters.indexOf(this.#leader) + 1) % this.#voters.length];
-    this.#leader = heir ?? this.#leader;
+    const successor = this.#voters[(this.#voters.indexOf(this.#leader) + 1) % this.#voters.length];
+    this.#leader = successor ?? this.#leader;
     this.#term++;
   }
 
@@ -159,7 +159,7 @@ export class FakeStore {
       void again();
       return { [Symbol.asyncDispose]: async () => ended.abort() };
     },
-    healAll: async () => this.#inForce().forEach((fault) => this.#heal(fault)),
+    healAll: async () => this.#activeLinkFaults().forEach((fault) => this.#heal(fault)),
     // Count one byte per microsecond as forwarded, delayed or held back.
     traffic: async (link) => {
       const nowNs = this.#clock.now();
@@ -187,12 +187,12 @@ export class FakeStore {
   readonly hooks: HookControl = {
     start: async (_script, seed) => {
       this.#hooked++;
-      const calls = [this.#call('start', seed)];
+      const calls = [this.#recordHookCall('start', seed)];
       return {
         calls,
         [Symbol.asyncDispose]: async () => {
           this.#hooked--;
-          calls.push(this.#call('heal'));
+          calls.push(this.#recordHookCall('heal'));
         },
       };
     },
@@ -211,10 +211,10 @@ export class FakeStore {
     },
     failPower: async (nodes) => {
       for (const node of nodes) await this.processes.kill(node);
-      const look = { type: 'power-failure', hasSynced: true, hasUnsynced: false } as const;
+      const observation = { type: 'power-failure', hasSynced: true, hasUnsynced: false } as const;
       return diskFault(nodes, undefined, async (node) => {
         await this.processes.start(node);
-        return look;
+        return observation;
       });
     },
     healAll: async () => {},
@@ -232,9 +232,9 @@ export class FakeStore {
     healAll: async () => {},
   };
 
-  #call(...words: string[]): HookCall {
+  #recordHookCall(...args: string[]): HookCall {
     const nowNs = this.#clock.now();
-    return { words, code: 0, output: 'done\n', startedNs: nowNs, endedNs: nowNs };
+    return { words: args, code: 0, output: 'done\n', startedNs: nowNs, endedNs: nowNs };
   }
 
   /** The admin API. Only the leader accepts its requests. */
@@ -274,11 +274,11 @@ export class FakeStore {
   cluster(): Cluster {
     const { signal } = new AbortController();
     const target = this.target();
-    const parts = { target, clock: this.#clock, signal };
-    return withRestarts(withSteering(this.#unsteered(), parts), parts);
+    const options = { target, clock: this.#clock, signal };
+    return withRestarts(withAdminOperations(this.#baseCluster(), options), options);
   }
 
-  #unsteered(): Cluster {
+  #baseCluster(): Cluster {
     return {
       nodes: this.nodes,
       spares: this.#spares,
@@ -317,7 +317,7 @@ export class FakeStore {
     this.#elect();
     const pid = this.#pids.get(node);
     const claim = this.#claims.get(node);
-    if (pid === undefined || claim === undefined || this.mute.has(node)) return undefined;
+    if (pid === undefined || claim === undefined || this.unresponsive.has(node)) return undefined;
     if (this.#paused.has(node)) return undefined;
     const isServed = this.#voters.includes(node) && !this.starved.has(node);
     if (isServed && this.#reaches(this.#leader, node)) this.#applied.set(node, this.#index);
@@ -368,7 +368,7 @@ export class FakeStore {
   #reaches(from: NodeId, to: NodeId): boolean {
     const isAlive = (node: NodeId): boolean => this.#pids.has(node) && !this.#paused.has(node);
     if (!isAlive(from) || !isAlive(to)) return false;
-    return !this.#inForce().some(
+    return !this.#activeLinkFaults().some(
       ({ links, delayNs }) => delayNs === Infinity && has(links, { from, to }),
     );
   }
@@ -376,12 +376,12 @@ export class FakeStore {
   /** Returns the delay that slow links add to a round trip between a node and the leader. */
   #delayOf(node: NodeId): number {
     const link = { from: node, to: this.#leader };
-    const slow = this.#inForce().filter(({ links }) => has(links, link));
+    const slow = this.#activeLinkFaults().filter(({ links }) => has(links, link));
     const delays = slow.map(({ delayNs }) => delayNs).filter((delayNs) => delayNs < Infinity);
     return 2 * Math.max(0, ...delays);
   }
 
-  #inForce(): readonly LinkFault[] {
+  #activeLinkFaults(): readonly LinkFault[] {
     return this.#linkFaults.filter(({ toNs }) => toNs === Infinity);
   }
 
@@ -407,7 +407,7 @@ export class FakeStore {
       this.#lostSinceNs ??= this.#clock.now();
       const next = this.#voters.find((node) => this.#hasQuorum(node));
       const isDue = this.#clock.now() - this.#lostSinceNs >= FAKE_ELECTION_NS;
-      if (next === undefined || !isDue || this.electsNobody) return;
+      if (next === undefined || !isDue || this.blocksElections) return;
       this.#leader = next;
       this.#term++;
       this.#lostSinceNs = undefined;
@@ -425,17 +425,17 @@ type Unnamed<T> = T extends unknown ? Omit<T, 'node'> : never;
 /** Builds a disk fault that reports on each node twice: while it is active and when it heals. */
 function diskFault(
   nodes: readonly NodeId[],
-  inForce: Unnamed<DiskLook> | undefined,
-  heal: (node: NodeId) => Unnamed<DiskLook> | Promise<Unnamed<DiskLook> | void>,
+  inForce: Unnamed<DiskObservation> | undefined,
+  heal: (node: NodeId) => Unnamed<DiskObservation> | Promise<Unnamed<DiskObservation> | void>,
 ): DiskFault {
-  const looks: DiskLook[] =
+  const observations: DiskObservation[] =
     inForce === undefined ? [] : nodes.map((node) => ({ ...inForce, node }));
   return {
-    looks,
+    looks: observations,
     [Symbol.asyncDispose]: async () => {
       for (const node of nodes) {
-        const look = await heal(node);
-        if (look !== undefined) looks.push({ ...look, node });
+        const observation = await heal(node);
+        if (observation !== undefined) observations.push({ ...observation, node });
       }
     },
   };

@@ -19,10 +19,10 @@ export async function loadModule(
   file: string,
   provided: ReadonlyMap<string, string>,
 ): Promise<LoadedModule> {
-  provide(provided);
+  registerProvidedModules(provided);
   if (hasUpperCaseExtension(file)) await registerUpperCaseFile(file);
   const url = pathToFileURL(file).href;
-  if (isTypeScript(file) && callsItselfCommonJs(url)) return loadCompiled(file);
+  if (isTypeScript(file) && isInCommonJsPackage(url)) return loadCompiled(file);
   try {
     return (await import(url)) as LoadedModule;
   } catch (error) {
@@ -31,25 +31,25 @@ export async function loadModule(
   }
 }
 
-const known = new Map<string, string>();
+const providedUrls = new Map<string, string>();
 
 /** Registers module specifiers permanently, because a user's file may import them lazily. */
-function provide(modules: ReadonlyMap<string, string>): void {
-  if (known.size === 0) {
+function registerProvidedModules(modules: ReadonlyMap<string, string>): void {
+  if (providedUrls.size === 0) {
     registerHooks({
       resolve(specifier, context, next) {
-        const url = known.get(specifier);
+        const url = providedUrls.get(specifier);
         return url === undefined ? next(specifier, context) : { url, shortCircuit: true };
       },
     });
   }
-  for (const [name, url] of modules) known.set(name, url);
+  for (const [name, url] of modules) providedUrls.set(name, url);
 }
 
 async function loadCompiled(file: string): Promise<LoadedModule> {
   const { tsImport } = await import('tsx/esm/api');
   const url = pathToFileURL(file).href;
-  const tsconfig = nearest(path.dirname(file), 'tsconfig.json') ?? false;
+  const tsconfig = findUpwards(path.dirname(file), 'tsconfig.json') ?? false;
   const loaded = (await tsImport(url, { parentURL: url, tsconfig })) as LoadedModule;
   // An ES module that was compiled to CommonJS has its exports one level deeper.
   const inner = loaded['default'];
@@ -65,7 +65,7 @@ function isTypeScript(file: string): boolean {
  * Whether the file's package declares `"type": "commonjs"`, which Node applies regardless of
  * syntax.
  */
-function callsItselfCommonJs(url: string): boolean {
+function isInCommonJsPackage(url: string): boolean {
   const packageJson = findPackageJSON(url);
   if (packageJson === undefined) return false;
   try {
@@ -77,7 +77,7 @@ function callsItselfCommonJs(url: string): boolean {
   }
 }
 
-const FOR_COMPILERS: ReadonlySet<unknown> = new Set([
+const COMPILER_NEEDED_CODES: ReadonlySet<unknown> = new Set([
   'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
   'ERR_INVALID_TYPESCRIPT_SYNTAX',
   'ERR_UNSUPPORTED_NODE_MODULES_TYPE_STRIPPING',
@@ -92,12 +92,12 @@ function needsCompiler(error: unknown): boolean {
   // A SyntaxError from the file's own code, such as from JSON.parse, is not a loader error.
   const thrower = /\n\s+at (.*)/.exec(error.stack ?? '')?.[1] ?? 'node:';
   const isOfLoader = error instanceof SyntaxError && thrower.includes('node:');
-  return isOfLoader || ('code' in error && FOR_COMPILERS.has(error.code));
+  return isOfLoader || ('code' in error && COMPILER_NEEDED_CODES.has(error.code));
 }
 
-function nearest(folder: string, name: string): string | undefined {
+function findUpwards(folder: string, name: string): string | undefined {
   const file = path.join(folder, name);
   if (existsSync(file)) return file;
   const parent = path.dirname(folder);
-  return parent === folder ? undefined : nearest(parent, name);
+  return parent === folder ? undefined : findUpwards(parent, name);
 }

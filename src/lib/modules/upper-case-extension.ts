@@ -17,7 +17,7 @@ export function hasUpperCaseExtension(file: string): boolean {
 export async function registerUpperCaseFile(file: string): Promise<void> {
   const realPath = realpathSync(file);
   const text = readFileSync(realPath, 'utf8');
-  const source = /ts$/i.test(file) ? await compiled(text, file) : text;
+  const source = /ts$/i.test(file) ? await compileTypeScript(text, file) : text;
   const format = isCommonJs(source) ? 'commonjs' : 'module';
   registerHooks({
     load(url, context, next) {
@@ -27,7 +27,7 @@ export async function registerUpperCaseFile(file: string): Promise<void> {
   });
 }
 
-async function compiled(typeScript: string, sourcefile: string): Promise<string> {
+async function compileTypeScript(typeScript: string, sourcefile: string): Promise<string> {
   const { transform } = await import('esbuild');
   // Source maps make error messages refer to the lines of the user's file.
   setSourceMapsSupport(true);

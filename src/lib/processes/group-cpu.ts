@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { ProcessTree } from './tree.ts';
-import { cpuSecondsOfEnded, lineageOf } from './use.ts';
+import { readChildCpuSeconds, readLineage } from './usage.ts';
 
 /** Returns the CPU time of all live threads of a process, in nanoseconds. Linux only. */
-export function cpuNsOf(pid: number): number {
+export function readCpuNs(pid: number): number {
   let sum = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
     // /proc/PID/stat counts in hundredths of a second, which is too coarse for short runs.
@@ -28,7 +28,7 @@ export class GroupCpu {
     this.#trees = groups.map((group) => new ProcessTree(group));
     const members = this.#members();
     this.#roots = members.filter((pid) => {
-      const parent = lineageOf(pid)?.parent;
+      const parent = readLineage(pid)?.parent;
       return parent !== undefined && !members.includes(parent);
     });
     this.#firstNs = totalNs(members);
@@ -50,7 +50,7 @@ function totalNs(pids: readonly number[]): number {
   let sum = 0;
   for (const pid of pids) {
     try {
-      sum += cpuNsOf(pid) + Math.round(cpuSecondsOfEnded(pid) * 1e9);
+      sum += readCpuNs(pid) + Math.round(readChildCpuSeconds(pid) * 1e9);
     } catch {
       // The process has just ended.
     }

@@ -3,7 +3,7 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 /**
  * A second signal within this time is treated as a duplicate: a terminal may deliver Ctrl-C twice.
  */
-const SAME_SIGNAL_MS = 1000;
+const DUPLICATE_SIGNAL_MS = 1000;
 
 export interface Signals extends Disposable {
   /** Aborted by the first signal. */
@@ -21,7 +21,7 @@ export interface Signals extends Disposable {
  */
 export function onSignals(
   consequence: string,
-  say: (text: string) => void = (text) => void process.stderr.write(text),
+  print: (text: string) => void = (text) => void process.stderr.write(text),
 ): Signals {
   const controller = new AbortController();
   let exit: ExitCode | undefined;
@@ -33,9 +33,9 @@ export function onSignals(
       if (exit === undefined) {
         exit = code;
         firstAt = now;
-        say(`\ninterrupted: ${consequence}\n`);
+        print(`\ninterrupted: ${consequence}\n`);
         controller.abort();
-      } else if (now - firstAt > SAME_SIGNAL_MS) process.exit(exit);
+      } else if (now - firstAt > DUPLICATE_SIGNAL_MS) process.exit(exit);
     };
   const listeners = new Map<NodeJS.Signals, () => void>([
     ['SIGINT', listen(EXIT.interrupted)],
@@ -55,7 +55,7 @@ export function onSignals(
 }
 
 /** Returns a view of `signals` whose disposal leaves the handlers installed. */
-export function borrowed(signals: Signals): Signals {
+export function borrowSignals(signals: Signals): Signals {
   return {
     signal: signals.signal,
     get exit() {

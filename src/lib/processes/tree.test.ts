@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { GroupCpu } from './group-cpu.ts';
 import { ProcessTree } from './tree.ts';
-import { useOf } from './use.ts';
+import { readUsage } from './usage.ts';
 
 /** Uses 0.5 s of CPU, prints its pid, and ends when its input has data or ends. */
 const BACKEND = `while (process.cpuUsage().user < 500_000);
@@ -33,7 +33,7 @@ test.runIf(process.platform === 'linux')(
     await once(server.stdout, 'data');
     const tree = new ProcessTree(pid);
     const cpu = new GroupCpu([pid]);
-    const usedSeconds = (): number => useOf(tree.members())?.cpuSeconds ?? 0;
+    const usedSeconds = (): number => readUsage(tree.members())?.cpuSeconds ?? 0;
     const before = usedSeconds();
 
     const backend = Number(await advance());

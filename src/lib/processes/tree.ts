@@ -1,4 +1,4 @@
-import { listProcesses, type Lineage, lineageOf } from './use.ts';
+import { listProcesses, type Lineage, readLineage } from './usage.ts';
 
 /**
  * The processes of one node: its process group and all descendants. The group alone is not enough,
@@ -20,7 +20,7 @@ export class ProcessTree {
     const known = this.#membership;
     const pids = listProcesses();
     const added = new Map<number, Lineage | undefined>(
-      pids.filter((pid) => !known.has(pid)).map((pid) => [pid, lineageOf(pid)]),
+      pids.filter((pid) => !known.has(pid)).map((pid) => [pid, readLineage(pid)]),
     );
     const isMember = (pid: number): boolean => {
       const lineage = added.get(pid);

@@ -1,10 +1,10 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertNever, defined } from '../assert.ts';
 import { UserError } from '../user-error.ts';
-import type { Conversation, FromThread, ToThread } from './thread.ts';
+import type { ThreadProtocol, FromThread, ToThread } from './thread.ts';
 
 /** The worker's side of a `Thread`: receives requests from the parent and sends responses. */
-export class Host<C extends Conversation> {
+export class Host<C extends ThreadProtocol> {
   readonly #port = defined(parentPort ?? undefined, 'this module runs in a worker thread');
   readonly data = workerData as C['data'];
 

@@ -10,7 +10,7 @@ import { UserError } from '../user-error.ts';
 const TIMER_MS_MAX = 0x7fff_ffff;
 
 /** The types of the messages between a worker thread and its parent. */
-export interface Conversation {
+export interface ThreadProtocol {
   /** The data that the thread receives at startup. */
   readonly data?: unknown;
   readonly question: unknown;
@@ -21,18 +21,18 @@ export interface Conversation {
   readonly notice?: unknown;
 }
 
-export type ToThread<C extends Conversation> =
+export type ToThread<C extends ThreadProtocol> =
   | { readonly type: 'question'; readonly question: C['question'] }
   | { readonly type: 'notice'; readonly notice: C['notice'] };
 
-export type FromThread<C extends Conversation> =
+export type FromThread<C extends ThreadProtocol> =
   | { readonly type: 'answer'; readonly answer: C['answer'] }
   | { readonly type: 'progress'; readonly progress: C['progress'] }
   | { readonly type: 'threw'; readonly error: unknown }
   /** The fields of a UserError. Posting the error itself would keep only its message and stack. */
   | { readonly type: 'refused'; readonly error: ConstructorParameters<typeof UserError>[0] };
 
-export interface ThreadOptions<C extends Conversation> {
+export interface ThreadOptions<C extends ThreadProtocol> {
   /** The thread name shown in debuggers. */
   readonly name: string;
   readonly heapMebibytesMax: number;
@@ -64,9 +64,9 @@ export class ThreadLostError extends Error {
  * await using thread = new Thread<Adder>(PROGRAM, { name: 'add', heapMebibytesMax: 64 });
  * await thread.request([1, 2]); // 3
  */
-export class Thread<C extends Conversation> implements AsyncDisposable {
+export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
   readonly #worker: Worker;
-  #asked: PromiseWithResolvers<C['answer']> | undefined;
+  #pending: PromiseWithResolvers<C['answer']> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #lost: ThreadLostError | undefined;
 
@@ -89,11 +89,11 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
         case 'progress':
           return onProgress?.(message.progress);
         case 'answer':
-          return this.#asked?.resolve(message.answer);
+          return this.#pending?.resolve(message.answer);
         case 'threw':
-          return this.#asked?.reject(message.error);
+          return this.#pending?.reject(message.error);
         case 'refused':
-          return this.#asked?.reject(new UserError(message.error));
+          return this.#pending?.reject(new UserError(message.error));
         default:
           return assertNever(message);
       }
@@ -101,10 +101,16 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
     this.#worker.on('error', (error) => {
       const text = errorMessage(error);
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
-      if (code !== 'ERR_WORKER_OUT_OF_MEMORY') this.#lose('ended', text);
-      else this.#lose('memory', `the thread reached its memory limit of ${heapMebibytesMax} MiB`);
+      if (code !== 'ERR_WORKER_OUT_OF_MEMORY') this.#terminateWith('ended', text);
+      else
+        this.#terminateWith(
+          'memory',
+          `the thread reached its memory limit of ${heapMebibytesMax} MiB`,
+        );
     });
-    this.#worker.on('exit', (code) => this.#lose('ended', `the thread exited with code ${code}`));
+    this.#worker.on('exit', (code) =>
+      this.#terminateWith('ended', `the thread exited with code ${code}`),
+    );
   }
 
   get isAlive(): boolean {
@@ -116,29 +122,29 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
    *
    * @throws the error that the thread throws, or `ThreadLostError` if the thread ends first
    */
-  async ask(question: C['question'], withinNs: number = Infinity): Promise<C['answer']> {
-    assert(this.#asked === undefined, 'a thread handles one request at a time');
+  async request(question: C['question'], withinNs: number = Infinity): Promise<C['answer']> {
+    assert(this.#pending === undefined, 'a thread handles one request at a time');
     if (this.#lost !== undefined) throw this.#lost;
-    this.#asked = Promise.withResolvers();
-    this.expectAnswer(withinNs);
+    this.#pending = Promise.withResolvers();
+    this.setResponseTimeout(withinNs);
     try {
       this.#post({ type: 'question', question });
-      return await this.#asked.promise;
+      return await this.#pending.promise;
     } finally {
       clearTimeout(this.#timer);
-      this.#asked = undefined;
+      this.#pending = undefined;
     }
   }
 
   /**
    * Terminates the thread unless it responds within this time from now. Replaces any earlier limit.
    */
-  expectAnswer(withinNs: number): void {
+  setResponseTimeout(withinNs: number): void {
     clearTimeout(this.#timer);
     const ms = withinNs / MILLISECOND;
-    if (this.#asked === undefined || ms > TIMER_MS_MAX) return;
+    if (this.#pending === undefined || ms > TIMER_MS_MAX) return;
     const late = (): void =>
-      this.#lose('time', `the thread is stuck: no response for ${withinNs / SECOND} s`);
+      this.#terminateWith('time', `the thread is stuck: no response for ${withinNs / SECOND} s`);
     this.#timer = setTimeout(late, ms);
   }
 
@@ -149,7 +155,7 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
 
   /** Terminates the thread. Progress messages that it has already sent are still delivered. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#lose('disposed', 'the thread was disposed');
+    this.#terminateWith('disposed', 'the thread was disposed');
     await this.#worker.terminate();
   }
 
@@ -157,9 +163,9 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
     this.#worker.postMessage(message, []);
   }
 
-  #lose(reason: ThreadLostError['reason'], message: string): void {
+  #terminateWith(reason: ThreadLostError['reason'], message: string): void {
     this.#lost ??= new ThreadLostError(reason, message);
-    this.#asked?.reject(this.#lost);
+    this.#pending?.reject(this.#lost);
     void this.#worker.terminate();
   }
 }

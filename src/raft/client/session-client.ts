@@ -5,12 +5,12 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Command } from '../kv/commands.ts';
 import type { Datum } from '../kv/datum.ts';
 import type { RefusalReason } from '../kv/result.ts';
-import { type Call, completionOf } from './calls.ts';
+import { type Call, responseToCompletion } from './calls.ts';
 
 /** The default idle time after which a session expires. */
 export const EXPIRY_MS = 60_000;
 /** The delay before a retry. */
-const PAUSE_NS = 20 * MILLISECOND;
+const RETRY_DELAY_NS = 20 * MILLISECOND;
 /** Each attempt gets this fraction of the operation's remaining time, within the bounds below. */
 const ATTEMPT_SHARE = 1 / 3;
 const ATTEMPT_NS_MIN = 100 * MILLISECOND;
@@ -23,7 +23,7 @@ export interface SessionStamp {
   readonly sequence: number;
 }
 
-export type Attempted =
+export type AttemptOutcome =
   | {
       readonly type: 'ok';
       readonly value: Datum;
@@ -43,26 +43,30 @@ export type Attempt = (
   call: Call,
   stamp: SessionStamp | undefined,
   deadlineNs: number,
-) => Promise<Attempted>;
+) => Promise<AttemptOutcome>;
 
 /** Converts the outcome of a request into the completion that the history records. */
-export function completionAs(model: string, invocation: Invocation, ended: Attempted): Completion {
-  switch (ended.type) {
+export function outcomeToCompletion(
+  model: string,
+  invocation: Invocation,
+  outcome: AttemptOutcome,
+): Completion {
+  switch (outcome.type) {
     case 'ok':
-      return completionOf(model, invocation, ended);
+      return responseToCompletion(model, invocation, outcome);
     case 'refused':
-      return { type: 'fail', error: ended.error };
+      return { type: 'fail', error: outcome.error };
     case 'unknown':
-      return { type: 'info', error: ended.error };
+      return { type: 'info', error: outcome.error };
     default:
-      return assertNever(ended);
+      return assertNever(outcome);
   }
 }
 
-export interface SessionClientParts {
+export interface SessionClientOptions {
   readonly model: string;
   /** Translates an operation into a store call. */
-  readonly callOf: (invocation: Invocation) => Call;
+  readonly toCall: (invocation: Invocation) => Call;
   readonly attempt: Attempt;
   readonly clock: Clock;
   /** The idle time after the last write at which the session expires. Defaults to `EXPIRY_MS`. */
@@ -75,66 +79,66 @@ export interface SessionClientParts {
  * sequence number until it learns the outcome or the deadline passes. Reads are not retried.
  */
 export class SessionClient implements Client {
-  readonly #parts: SessionClientParts;
+  readonly #options: SessionClientOptions;
   #session: number | undefined;
   #sequence = 0;
 
-  constructor(parts: SessionClientParts) {
-    this.#parts = parts;
+  constructor(options: SessionClientOptions) {
+    this.#options = options;
   }
 
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
-    const { model, callOf, attempt, clock } = this.#parts;
-    const call = callOf(invocation);
+    const { model, toCall, attempt, clock } = this.#options;
+    const call = toCall(invocation);
     const endNs = clock.now() + deadlineNs;
-    const ended =
+    const outcome =
       call.type === 'read'
         ? await attempt(call, undefined, deadlineNs)
         : await this.#writeOnce(call, endNs);
-    return completionAs(model, invocation, ended);
+    return outcomeToCompletion(model, invocation, outcome);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#parts.close();
+    await this.#options.close();
   }
 
-  async #writeOnce(call: Call, endNs: number): Promise<Attempted> {
+  async #writeOnce(call: Call, endNs: number): Promise<AttemptOutcome> {
     this.#session ??= await this.#open(endNs);
     const id = this.#session;
     // The write was never sent, so it definitely failed.
     if (id === undefined) return { type: 'refused', error: 'no session could be opened in time' };
-    const ended = await this.#repeat(call, { id, sequence: this.#sequence++ }, endNs);
-    if (ended.type === 'refused' && ended.reason === 'session') this.#session = undefined;
-    return ended;
+    const outcome = await this.#sendWithRetries(call, { id, sequence: this.#sequence++ }, endNs);
+    if (outcome.type === 'refused' && outcome.reason === 'session') this.#session = undefined;
+    return outcome;
   }
 
   /** If a response is lost, the retry opens a second session and the first one expires unused. */
   async #open(endNs: number): Promise<number | undefined> {
-    const { expiryMs = EXPIRY_MS } = this.#parts;
+    const { expiryMs = EXPIRY_MS } = this.#options;
     const command: Command = { type: 'open-session', expiryMs };
     for (;;) {
-      const ended = await this.#attempt({ type: 'command', command }, undefined, endNs);
-      if (ended.type === 'ok' && typeof ended.value === 'number') return ended.value;
+      const outcome = await this.#attempt({ type: 'command', command }, undefined, endNs);
+      if (outcome.type === 'ok' && typeof outcome.value === 'number') return outcome.value;
       if (!(await this.#pause(endNs))) return undefined;
     }
   }
 
-  async #repeat(call: Call, stamp: SessionStamp, endNs: number): Promise<Attempted> {
+  async #sendWithRetries(call: Call, stamp: SessionStamp, endNs: number): Promise<AttemptOutcome> {
     let unknown: string | undefined;
     for (;;) {
-      const ended = await this.#attempt(call, stamp, endNs);
-      if (ended.type === 'ok') return ended;
-      if (ended.type === 'unknown') unknown = ended.error;
+      const outcome = await this.#attempt(call, stamp, endNs);
+      if (outcome.type === 'ok') return outcome;
+      if (outcome.type === 'unknown') unknown = outcome.error;
       // SAFETY (thesis §6.3): a rejection applies only to its own attempt. An earlier attempt with
       // an unknown outcome may have taken effect, or may still do so.
-      else if (unknown === undefined) return ended;
-      else if (ended.reason !== undefined) return { type: 'unknown', error: ended.error };
+      else if (unknown === undefined) return outcome;
+      else if (outcome.reason !== undefined) return { type: 'unknown', error: outcome.error };
       if (!(await this.#pause(endNs))) return { type: 'unknown', error: unknown };
     }
   }
 
-  #attempt(call: Call, stamp: SessionStamp | undefined, endNs: number): Promise<Attempted> {
-    const { attempt, clock } = this.#parts;
+  #attempt(call: Call, stamp: SessionStamp | undefined, endNs: number): Promise<AttemptOutcome> {
+    const { attempt, clock } = this.#options;
     const leftNs = Math.max(1, endNs - clock.now());
     const shareNs = Math.max(ATTEMPT_NS_MIN, Math.round(leftNs * ATTEMPT_SHARE));
     return attempt(call, stamp, Math.min(leftNs, shareNs, ATTEMPT_NS_MAX));
@@ -142,9 +146,9 @@ export class SessionClient implements Client {
 
   /** Waits before a retry. Returns false if no time is left for another attempt. */
   async #pause(endNs: number): Promise<boolean> {
-    const { clock } = this.#parts;
-    if (endNs - clock.now() <= PAUSE_NS) return false;
-    await clock.sleep(PAUSE_NS);
+    const { clock } = this.#options;
+    if (endNs - clock.now() <= RETRY_DELAY_NS) return false;
+    await clock.sleep(RETRY_DELAY_NS);
     return true;
   }
 }

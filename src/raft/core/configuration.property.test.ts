@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeConfiguration, encodeConfiguration } from './configuration-codec.ts';
-import { Configurations } from './configurations.ts';
+import { ConfigurationHistory } from './configurations.ts';
 import {
   allVoters,
   type Configuration,
@@ -106,14 +106,14 @@ test('a configuration takes effect when its entry is appended, and is undone by 
     kind: 'configuration',
     data: encodeConfiguration(what),
   });
-  const along = new Configurations({ index: logIndex(0), term: term(0) }, simple('a'));
-  along.appended([entry(3, simple('a', 'b')), entry(7, simple('a', 'b', 'c'))]);
+  const along = new ConfigurationHistory({ index: logIndex(0), term: term(0) }, simple('a'));
+  along.onAppended([entry(3, simple('a', 'b')), entry(7, simple('a', 'b', 'c'))]);
   expect(along.current).toEqual(simple('a', 'b', 'c'));
   expect(along.at(logIndex(6))).toEqual(simple('a', 'b'));
-  along.truncated(logIndex(5));
+  along.onTruncated(logIndex(5));
   expect(along.current).toEqual(simple('a', 'b'));
-  along.compacted({ index: logIndex(4), term: term(1) });
-  along.truncated(logIndex(5));
+  along.onCompacted({ index: logIndex(4), term: term(1) });
+  along.onTruncated(logIndex(5));
   expect(along.current, 'the configuration is now part of the snapshot').toEqual(simple('a', 'b'));
   expect(along.at(logIndex(4))).toEqual(simple('a', 'b'));
 });

@@ -3,7 +3,7 @@ import type { Configuration } from './configuration.ts';
 import { decodeConfiguration } from './configuration-codec.ts';
 import { type Entry, type LogIndex, logIndex, type LogPosition } from './types.ts';
 
-interface Since {
+interface IndexedConfiguration {
   readonly index: LogIndex;
   readonly configuration: Configuration;
 }
@@ -13,13 +13,13 @@ interface Since {
  * takes effect when its entry is appended, committed or not, and is undone if that entry is
  * truncated.
  */
-export class Configurations {
+export class ConfigurationHistory {
   /** Ordered by index. The first configuration is the one in effect at the log's base. */
-  #since: Since[];
+  #history: IndexedConfiguration[];
 
   /** @param first - the configuration in effect at `base` */
   constructor(base: LogPosition, first: Configuration) {
-    this.#since = [{ index: base.index, configuration: first }];
+    this.#history = [{ index: base.index, configuration: first }];
   }
 
   get current(): Configuration {
@@ -28,7 +28,7 @@ export class Configurations {
 
   /** The configuration before the current one, or the current one if no earlier one is known. */
   get previous(): Configuration {
-    return (this.#since.at(-2) ?? this.#last).configuration;
+    return (this.#history.at(-2) ?? this.#last).configuration;
   }
 
   /** The index of the current configuration's entry, or the log base if it was compacted. */
@@ -38,34 +38,34 @@ export class Configurations {
 
   /** Returns the configuration in effect at `index`, which must not precede the log base. */
   at(index: LogIndex): Configuration {
-    const found = this.#since.findLast((since) => since.index <= index);
+    const found = this.#history.findLast((since) => since.index <= index);
     return defined(found, () => `no configuration is known at index ${index}`).configuration;
   }
 
-  appended(entries: readonly Entry[]): void {
+  onAppended(entries: readonly Entry[]): void {
     for (const { kind, index, data } of entries) {
       if (kind !== 'configuration') continue;
-      this.#since.push({ index, configuration: decodeConfiguration(data) });
+      this.#history.push({ index, configuration: decodeConfiguration(data) });
     }
   }
 
   /** Drops the configurations at index `from` and later. */
-  truncated(from: LogIndex): void {
-    while (this.#since.length > 1 && this.#last.index >= from) this.#since.pop();
+  onTruncated(from: LogIndex): void {
+    while (this.#history.length > 1 && this.#last.index >= from) this.#history.pop();
   }
 
-  compacted(base: LogPosition): void {
+  onCompacted(base: LogPosition): void {
     const configuration = this.at(base.index);
-    const later = this.#since.filter((since) => since.index > base.index);
-    this.#since = [{ index: logIndex(base.index), configuration }, ...later];
+    const later = this.#history.filter((since) => since.index > base.index);
+    this.#history = [{ index: logIndex(base.index), configuration }, ...later];
   }
 
   /** Resets the history after a snapshot has replaced the whole log. */
   reset(base: LogPosition, configuration: Configuration): void {
-    this.#since = [{ index: base.index, configuration }];
+    this.#history = [{ index: base.index, configuration }];
   }
 
-  get #last(): Since {
-    return defined(this.#since.at(-1), 'the configuration history must not be empty');
+  get #last(): IndexedConfiguration {
+    return defined(this.#history.at(-1), 'the configuration history must not be empty');
   }
 }

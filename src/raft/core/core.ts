@@ -2,10 +2,10 @@ import type { CoreConfig } from './core-config.ts';
 import type { Random } from '../../lib/prng.ts';
 import { assert, assertNever } from '../../lib/assert.ts';
 import type { Configuration } from './configuration.ts';
-import { Configurations } from './configurations.ts';
+import { ConfigurationHistory } from './configurations.ts';
 import {
-  askAgainNs,
-  askForVotes,
+  voteRetryDeadlineNs,
+  requestVotes,
   onElectionTimeout,
   onRequestVote,
   onTimeoutNow,
@@ -13,11 +13,11 @@ import {
   refuseVote,
 } from './election.ts';
 import { acknowledgeDurable, onAppendEntries } from './follower.ts';
-import { lead, onAppendResponse, onDisconnected } from './leader.ts';
+import { finishLeaderStep, onAppendResponse, onDisconnected } from './leader.ts';
 import { RaftLog } from './log.ts';
 import {
-  askForReadIndex,
-  askReadIndexAgainNs,
+  requestReadIndex,
+  readIndexRetryDeadlineNs,
   onRead,
   onReadIndex,
   onReadIndexResponse,
@@ -32,19 +32,19 @@ import {
   snapshotNeeds,
 } from './snapshots.ts';
 import {
-  appendOwn,
+  appendAsLeader,
   becomeFollower,
   type CoreState,
   emptyOutbox,
   handOut,
-  isOutOfReach,
-  NOTHING,
+  limitTermJump,
+  EMPTY_LIST,
   refuseRead,
-  renewOutbox,
+  resetOutbox,
   resetElectionTimer,
   send,
 } from './state.ts';
-import { onTransfer, settleTransfer } from './transfer.ts';
+import { onTransfer, advanceTransfer } from './transfer.ts';
 import {
   type Entry,
   type HardState,
@@ -59,7 +59,7 @@ import {
 } from './types.ts';
 
 /** The durable state that a node recovers from disk at startup. */
-export interface Restored {
+export interface RestoredState {
   readonly hardState: HardState;
   /** The position before the first entry; `LOG_START` if the log was never compacted. */
   readonly base: LogPosition;
@@ -89,18 +89,18 @@ export interface RaftCore {
 /**
  * @param random - the source of election timeouts and of this incarnation's ReadIndex request ids
  */
-export function makeRaftCore(parts: {
+export function makeRaftCore(options: {
   readonly config: CoreConfig;
   readonly rules: Rules;
   readonly random: Random;
-  readonly restored: Restored;
+  readonly restored: RestoredState;
   readonly nowNs: number;
 }): RaftCore {
-  const { config, restored } = parts;
+  const { config, restored } = options;
   const log = new RaftLog(restored.base, restored.entries);
   const first = restored.configuration ?? config.configuration;
-  const configurations = new Configurations(restored.base, first);
-  configurations.appended(restored.entries);
+  const configurations = new ConfigurationHistory(restored.base, first);
+  configurations.onAppended(restored.entries);
   const stateIndex = (restored.snapshot ?? restored.base).index;
   const isHeld =
     restored.snapshot === undefined || log.termAt(stateIndex) === restored.snapshot.term;
@@ -109,16 +109,16 @@ export function makeRaftCore(parts: {
   const { patienceNs = minNs } = restored;
   const state: CoreState = {
     config,
-    rules: parts.rules,
-    random: parts.random,
+    rules: options.rules,
+    random: options.random,
     log,
     configurations,
-    nowNs: parts.nowNs,
-    hard: parts.rules.rememberedHardState(restored.hardState),
+    nowNs: options.nowNs,
+    hard: options.rules.rememberedHardState(restored.hardState),
     role: 'follower',
     leader: undefined,
     commitIndex: stateIndex,
-    handedOut: stateIndex,
+    lastDeliveredIndex: stateIndex,
     durable: log.lastIndex,
     writes: [],
     lastWrite: 0,
@@ -129,13 +129,13 @@ export function makeRaftCore(parts: {
     // SAFETY (thesis §6.4.1): just before the restart this node may have promised a leader to
     // reject votes, possibly for longer than its current settings imply. The leader's lease relies
     // on that promise.
-    leaderHeardNs: parts.nowNs + Math.max(0, patienceNs - minNs),
+    leaderHeardNs: options.nowNs + Math.max(0, patienceNs - minNs),
     votes: new Set(),
-    askedNs: -Infinity,
+    votesRequestedNs: -Infinity,
     progress: new Map(),
-    followed: undefined,
-    hasLeavers: false,
-    planned: undefined,
+    trackedConfiguration: undefined,
+    hasRemovedMembers: false,
+    plannedChange: undefined,
     silentUntil: logIndex(0),
     quorumHeardNs: -Infinity,
     round: 0,
@@ -144,10 +144,10 @@ export function makeRaftCore(parts: {
     leaseWantedNs: -Infinity,
     waitingReads: [],
     rounds: [],
-    asks: [],
+    readIndexRequests: [],
     // Each incarnation uses different ReadIndex request ids. Otherwise a late response to an
     // earlier incarnation could be mistaken for the response to a new request.
-    lastAsk: firstAsk(parts.random.fork('read-index')),
+    lastReadRequestId: drawFirstReadRequestId(options.random.fork('read-index')),
     transfer: undefined,
     handedOverTerm: undefined,
     isTransferElection: false,
@@ -158,31 +158,31 @@ export function makeRaftCore(parts: {
     step(inputs, nowNs) {
       assert(nowNs >= state.nowNs, 'the clock must not go backwards');
       state.nowNs = nowNs;
-      renewOutbox(state.out);
+      resetOutbox(state.out);
       // A removed leader steps down first, because any entry that it appended now would be lost.
       if (state.role === 'leader' && mustLeave(state)) {
         becomeFollower(state, state.hard.term, undefined);
       }
-      for (const input of inputs) take(state, input);
-      if (state.role === 'leader') lead(state);
-      else askForReadIndex(state);
-      if (state.transfer !== undefined) settleTransfer(state);
+      for (const input of inputs) handleInput(state, input);
+      if (state.role === 'leader') finishLeaderStep(state);
+      else requestReadIndex(state);
+      if (state.transfer !== undefined) advanceTransfer(state);
       return takeReady(state);
     },
     configurationAt: (index) => configurations.at(index),
   };
 }
 
-function firstAsk(random: Random): number {
+function drawFirstReadRequestId(random: Random): number {
   return random.integer(0, 2 ** 20) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
 }
 
-function take(state: CoreState, input: Input): void {
+function handleInput(state: CoreState, input: Input): void {
   switch (input.type) {
     case 'tick':
       if (state.role === 'leader') return;
       if (state.nowNs >= state.electionDeadlineNs) return onElectionTimeout(state);
-      if (state.nowNs >= askAgainNs(state)) askForVotes(state);
+      if (state.nowNs >= voteRetryDeadlineNs(state)) requestVotes(state);
       return;
     case 'message':
       return onMessage(state, input.from, input.message);
@@ -193,7 +193,7 @@ function take(state: CoreState, input: Input): void {
         state.out.refused.push(input.id);
         return;
       }
-      const entry = appendOwn(state, { kind: 'command', ...input });
+      const entry = appendAsLeader(state, { kind: 'command', ...input });
       state.out.accepted.push({ id: input.id, index: entry.index, term: entry.term });
       return;
     }
@@ -204,7 +204,7 @@ function take(state: CoreState, input: Input): void {
     case 'change-configuration':
       return onChangeConfiguration(state, input);
     case 'compact':
-      assert(input.upTo <= state.handedOut, 'only applied entries may be compacted');
+      assert(input.upTo <= state.lastDeliveredIndex, 'only applied entries may be compacted');
       return compactLog(state, input.upTo);
     case 'snapshot-received':
       return onSnapshotReceived(state, input);
@@ -232,9 +232,9 @@ function onSynced(state: CoreState, upTo: number): void {
 function onMessage(state: CoreState, from: NodeId, message: Message): void {
   // Messages from non-members are accepted: this node's configuration may be out of date (§6).
   if (from === state.config.id) return;
-  if (message.term < state.hard.term) return answerOlderTerm(state, from, message);
+  if (message.term < state.hard.term) return respondToStaleTerm(state, from, message);
   // RequestVote is exempt here: a node in contact with a leader must reject it, whatever its term.
-  if (message.type !== 'request-vote' && isOutOfReach(state, message.term)) return;
+  if (message.type !== 'request-vote' && limitTermJump(state, message.term)) return;
   switch (message.type) {
     case 'request-vote':
       return onRequestVote(state, from, message);
@@ -272,7 +272,7 @@ function onMessage(state: CoreState, from: NodeId, message: Message): void {
  * Responds to a request from an older term with the current term. If such requests were dropped,
  * PreVote and CheckQuorum would lock out a node with a higher term forever.
  */
-function answerOlderTerm(state: CoreState, from: NodeId, message: Message): void {
+function respondToStaleTerm(state: CoreState, from: NodeId, message: Message): void {
   switch (message.type) {
     case 'request-vote':
       return refuseVote(state, from, message);
@@ -307,10 +307,13 @@ function answerOlderTerm(state: CoreState, from: NodeId, message: Message): void
 function takeReady(state: CoreState): Ready {
   const { out, log } = state;
   const committed =
-    state.commitIndex > state.handedOut
-      ? log.slice(logIndex(state.handedOut + 1), state.commitIndex - state.handedOut)
-      : NOTHING;
-  state.handedOut = logIndex(state.handedOut + committed.length);
+    state.commitIndex > state.lastDeliveredIndex
+      ? log.slice(
+          logIndex(state.lastDeliveredIndex + 1),
+          state.commitIndex - state.lastDeliveredIndex,
+        )
+      : EMPTY_LIST;
+  state.lastDeliveredIndex = logIndex(state.lastDeliveredIndex + committed.length);
   // The entries after an installed snapshot are rewritten, so the old disk contents do not matter.
   if (out.logChange === 'replaced') out.entries = log.slice(log.firstIndex, Infinity).slice();
   const hasWrite = out.entries.length > 0 || out.logChange === 'replaced';
@@ -331,7 +334,7 @@ function takeReady(state: CoreState): Ready {
     committed,
     installed: out.installed,
     chunks: handOut(out.chunks),
-    needSnapshot: snapshotNeeds(state.progress.values()) ?? NOTHING,
+    needSnapshot: snapshotNeeds(state.progress.values()) ?? EMPTY_LIST,
     accepted: handOut(out.accepted),
     refused: handOut(out.refused),
     reads: handOut(out.reads),
@@ -361,7 +364,7 @@ function logChange({ out, log, configurations }: CoreState): LogChange | undefin
 function deadlineNs(state: CoreState): number {
   const transferNs = state.transfer?.deadlineNs ?? Infinity;
   if (state.role !== 'leader') {
-    const againNs = Math.min(askAgainNs(state), askReadIndexAgainNs(state));
+    const againNs = Math.min(voteRetryDeadlineNs(state), readIndexRetryDeadlineNs(state));
     return Math.min(state.electionDeadlineNs, againNs, transferNs);
   }
   if (mustLeave(state)) return state.nowNs;

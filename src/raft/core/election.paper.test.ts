@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
-import { furthestTerm } from './rules.ts';
+import { maxAcceptedTerm } from './rules.ts';
 import { acknowledge, append, from, requestVote, vote } from './testing/messages.ts';
-import { ELECTION_NS, type Flight, HEARTBEAT_NS, logOf, TestNetwork } from './testing/network.ts';
+import {
+  ELECTION_NS,
+  type InFlightMessage,
+  HEARTBEAT_NS,
+  logOf,
+  TestNetwork,
+} from './testing/network.ts';
 import { logIndex, type Message, nodeId, type Ready, term, type Term } from './types.ts';
 
 /** Returns a network in which n1 is a candidate in term 1 and has received no votes yet. */
@@ -28,7 +34,7 @@ test('term and vote are persisted on every change, and a new term clears the vot
 
 test('a message with an implausibly high term is dropped and advances the term by a bounded step (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const furthest = furthestTerm(term(0));
+  const furthest = maxAcceptedTerm(term(0));
   const voted = network.step('n1', from('n2', requestVote(furthest, 0, 0)));
   expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({
     term: furthest,
@@ -55,7 +61,7 @@ test('a candidate becomes a follower when a response carries a higher term (§5.
 });
 
 /** Messages of various types, all with term 7. */
-const OF_A_HIGHER_TERM: readonly Message[] = [
+const HIGHER_TERM_MESSAGES: readonly Message[] = [
   acknowledge(7, 0),
   vote(7, false),
   vote(7, false, true),
@@ -72,7 +78,7 @@ const OF_A_HIGHER_TERM: readonly Message[] = [
 ];
 
 test('a leader becomes a follower when any message carries a higher term (§5.1)', () => {
-  for (const message of OF_A_HIGHER_TERM) {
+  for (const message of HIGHER_TERM_MESSAGES) {
     const network = new TestNetwork({ size: 3, seed: 1 });
     const leader = network.elect();
     const peer = leader.id === nodeId('n2') ? 'n3' : 'n2';
@@ -85,7 +91,7 @@ test('a leader becomes a follower when any message carries a higher term (§5.1)
 });
 
 test('a node ignores messages from itself', () => {
-  for (const message of OF_A_HIGHER_TERM) {
+  for (const message of HIGHER_TERM_MESSAGES) {
     const network = new TestNetwork({ size: 3, seed: 1 });
     const { id, ready } = network.elect();
     expect(network.step(id, from(id, message))).toMatchObject({ role: 'leader', term: ready.term });
@@ -110,8 +116,8 @@ test('a candidate persists its own vote before it sends RequestVote to all peers
   const ready = network.step('n1', from('n3', vote(1, true, true)));
   expect(ready.hardState).toEqual({ term: 1, votedFor: 'n1' });
   expect(ready.messages).toEqual([]);
-  const asked = ready.messagesAfterSync.map(({ to, message }) => [to, message.type]);
-  expect(asked).toEqual(['n2', 'n3', 'n4', 'n5'].map((id) => [id, 'request-vote']));
+  const requests = ready.messagesAfterSync.map(({ to, message }) => [to, message.type]);
+  expect(requests).toEqual(['n2', 'n3', 'n4', 'n5'].map((id) => [id, 'request-vote']));
 });
 
 test('a candidate needs votes from a majority of the cluster, and duplicate votes count once (§5.2, §5.5)', () => {
@@ -155,7 +161,7 @@ test('a split vote leads to a new election after the election timeout (§5.2)', 
 
 test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const asked = ({ messages, messagesAfterSync }: Ready): unknown[] =>
+  const requests = ({ messages, messagesAfterSync }: Ready): unknown[] =>
     [...messages, ...messagesAfterSync].map(({ to, message }) => [
       to,
       message.type === 'request-vote' && [message.preVote, message.term],
@@ -173,11 +179,11 @@ test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => 
     ['n2', [true, 1]],
     ['n3', [true, 1]],
   ];
-  expect(asked(wait())).toEqual(preVotes);
-  expect(asked(wait()), 'the pre-vote requests are retried a second time').toEqual(preVotes);
+  expect(requests(wait())).toEqual(preVotes);
+  expect(requests(wait()), 'the pre-vote requests are retried a second time').toEqual(preVotes);
   network.step('n1', from('n2', vote(1, true, true)));
   network.sync('n1');
-  expect(asked(wait()), 'both vote requests are retried').toEqual([
+  expect(requests(wait()), 'both vote requests are retried').toEqual([
     ['n2', [false, 1]],
     ['n3', [false, 1]],
   ]);
@@ -188,7 +194,7 @@ test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => 
 test('an election succeeds in the same term although vote responses are lost (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   let lost = 0;
-  const isOpen = ({ message }: Flight): boolean =>
+  const isOpen = ({ message }: InFlightMessage): boolean =>
     message.type !== 'vote-response' || message.preVote || ++lost > 2;
   network.runUntil(() => network.leaders.length > 0, isOpen);
   expect(network.leaders[0]?.ready.term).toBe(1);

@@ -1,11 +1,11 @@
 import { isVoter } from './configuration.ts';
 import { becomeLeader } from './leader.ts';
-import { mayStand } from './membership.ts';
+import { mayCampaign } from './membership.ts';
 import {
   becomeFollower,
-  configurationOf,
+  currentConfiguration,
   type CoreState,
-  isOutOfReach,
+  limitTermJump,
   otherVoters,
   refuseReads,
   resetElectionTimer,
@@ -17,7 +17,7 @@ import { type NodeId, type RequestVote, term, type VoteResponse } from './types.
 
 /** Starts an election, unless the node is a learner or knows that it has been removed (§6). */
 export function onElectionTimeout(state: CoreState): void {
-  if (!mayStand(state)) {
+  if (!mayCampaign(state)) {
     becomeFollower(state, state.hard.term, undefined);
     return resetElectionTimer(state);
   }
@@ -29,7 +29,7 @@ export function onElectionTimeout(state: CoreState): void {
 export function onTimeoutNow(state: CoreState, from: NodeId): void {
   // The message is stale if this node no longer follows the sender.
   if (state.role !== 'follower' || state.leader !== from) return;
-  if (!isVoter(configurationOf(state), state.config.id)) return;
+  if (!isVoter(currentConfiguration(state), state.config.id)) return;
   startElection(state, { isTransfer: true });
 }
 
@@ -42,7 +42,7 @@ function startPreVote(state: CoreState): void {
   state.owesAcknowledgement = false;
   resetElectionTimer(state);
   if (isElected(state)) return startElection(state, { isTransfer: false });
-  askForVotes(state);
+  requestVotes(state);
 }
 
 /** Increments the term, votes for this node and sends RequestVote to all voters (§5.2). */
@@ -56,12 +56,12 @@ function startElection(state: CoreState, { isTransfer }: { readonly isTransfer: 
   state.votes = new Set([state.config.id]);
   resetElectionTimer(state);
   if (isElected(state)) return becomeLeader(state);
-  askForVotes(state);
+  requestVotes(state);
 }
 
 /** Sends RequestVote to every voter that has not yet granted its vote (§5.2). */
-export function askForVotes(state: CoreState): void {
-  state.askedNs = state.nowNs;
+export function requestVotes(state: CoreState): void {
+  state.votesRequestedNs = state.nowNs;
   const preVote = state.role === 'pre-candidate';
   const at = preVote ? term(state.hard.term + 1) : state.hard.term;
   for (const peer of otherVoters(state)) {
@@ -80,14 +80,14 @@ export function askForVotes(state: CoreState): void {
 }
 
 /** Returns the time at which a candidate retries unanswered vote requests (§5.1). */
-export function askAgainNs(state: CoreState): number {
+export function voteRetryDeadlineNs(state: CoreState): number {
   const isAsking = state.role === 'pre-candidate' || state.role === 'candidate';
-  return isAsking ? state.askedNs + state.config.heartbeatIntervalNs : Infinity;
+  return isAsking ? state.votesRequestedNs + state.config.heartbeatIntervalNs : Infinity;
 }
 
 /** The caller has already handled requests from older terms. */
 export function onRequestVote(state: CoreState, from: NodeId, message: RequestVote): void {
-  if (isDisturbance(state, message)) return refuseVote(state, from, message);
+  if (isDisruptiveRequest(state, message)) return refuseVote(state, from, message);
   if (message.preVote) {
     // Granting a pre-vote does not change the term, the vote or the election timer.
     const granted = state.rules.mayGrantPreVote({
@@ -104,7 +104,7 @@ export function onRequestVote(state: CoreState, from: NodeId, message: RequestVo
       granted: true,
     });
   }
-  if (isOutOfReach(state, message.term)) return;
+  if (limitTermJump(state, message.term)) return;
   if (message.term > state.hard.term) becomeFollower(state, message.term, undefined);
   const granted = state.rules.mayGrantVote({
     own: state.hard,
@@ -152,14 +152,14 @@ export function onVoteResponse(state: CoreState, from: NodeId, message: VoteResp
 
 function isElected(state: CoreState): boolean {
   return state.rules.isElected({
-    configuration: configurationOf(state),
+    configuration: currentConfiguration(state),
     hasVote: (voter) => state.votes.has(voter),
   });
 }
 
-function isDisturbance(state: CoreState, message: RequestVote): boolean {
+function isDisruptiveRequest(state: CoreState, message: RequestVote): boolean {
   if (!state.config.checkQuorum) return false;
-  return state.rules.refusesDisturbance({
+  return state.rules.rejectsDisruptiveVote({
     isTransfer: message.transfer === true && !message.preVote,
     nowNs: state.nowNs,
     // A leader always counts as in contact with itself; CheckQuorum deposes it if it loses its

@@ -1,5 +1,5 @@
 import { assert } from '../../lib/assert.ts';
-import { patienceOf } from './lease.ts';
+import { voteRefusalPeriodNs } from './lease.ts';
 import {
   appendEntries,
   becomeFollower,
@@ -22,7 +22,7 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
   // Two leaders in one term are impossible (§5.2) unless a defect is planted. In that case this
   // node keeps running, so that clients can observe the damage.
   if (state.role === 'leader' && message.term === state.hard.term) return;
-  hearLeader(state, message.term, from);
+  recordLeaderContact(state, message.term, from);
   const { log, rules } = state;
   const conflict = committedConflict(state, message);
   if (conflict !== undefined) {
@@ -44,7 +44,7 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
         prevIndex: message.prev.index,
         hint: log.lastPossibleMatch(message.prev),
       },
-      patienceNs: patienceOf(state.config),
+      patienceNs: voteRefusalPeriodNs(state.config),
     });
   }
   storeEntries(state, message);
@@ -84,7 +84,7 @@ function committedConflict(
 }
 
 /** Records contact with the leader of a term and resets the election timer (§5.2). */
-export function hearLeader(state: CoreState, at: Term, leader: NodeId): void {
+export function recordLeaderContact(state: CoreState, at: Term, leader: NodeId): void {
   becomeFollower(state, at, leader);
   // A vote refusal period promised before a restart may still extend into the future.
   state.leaderHeardNs = Math.max(state.leaderHeardNs, state.nowNs);
@@ -139,7 +139,7 @@ export function acknowledge(state: CoreState, leader: NodeId, round: number): vo
       success: true,
       matchIndex: ownAcknowledged(state),
     },
-    patienceNs: patienceOf(state.config),
+    patienceNs: voteRefusalPeriodNs(state.config),
   });
 }
 

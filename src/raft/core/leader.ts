@@ -1,12 +1,12 @@
 import { defined } from '../../lib/assert.ts';
-import { confirmReads, takeReads } from './reads.ts';
+import { confirmReads, processWaitingReads } from './reads.ts';
 import { hasQuorum, isMember, members, quorumValue } from './configuration.ts';
-import { manageConfiguration, mustLeave } from './membership.ts';
-import { askSuccessor } from './transfer.ts';
+import { advanceMembershipChange, mustLeave } from './membership.ts';
+import { transferBeforeLeaving } from './transfer.ts';
 import {
-  appendOwn,
+  appendAsLeader,
   becomeFollower,
-  configurationOf,
+  currentConfiguration,
   type CoreState,
   type Progress,
   send,
@@ -21,11 +21,11 @@ export function becomeLeader(state: CoreState): void {
   state.progress = new Map();
   state.wantedRound = 0;
   state.roundTimes = [];
-  followMembers(state);
-  const { index } = appendOwn(state, { kind: 'noop', data: new Uint8Array(0) });
+  trackMembers(state);
+  const { index } = appendAsLeader(state, { kind: 'noop', data: new Uint8Array(0) });
   // SAFETY (Raft §5.2): a sole voter becomes leader before its term is durable. After a crash it
   // could lead the same term again, so it must send nothing to learners until the term is durable.
-  const isAlone = hasQuorum(configurationOf(state), (voter) => voter === state.config.id);
+  const isAlone = hasQuorum(currentConfiguration(state), (voter) => voter === state.config.id);
   state.silentUntil = isAlone ? index : logIndex(0);
 }
 
@@ -43,7 +43,7 @@ function makeProgress(state: CoreState, peer: NodeId): Progress {
     sentRound: 0,
     heardNs: state.nowNs,
     sentNs: -Infinity,
-    leftNs: undefined,
+    removedNs: undefined,
   };
 }
 
@@ -51,34 +51,35 @@ function makeProgress(state: CoreState, peer: NodeId): Progress {
  * Creates a `Progress` for each new member. A removed member keeps receiving the log for a while,
  * because it stops campaigning once it has the entry that removed it (§6).
  */
-function followMembers(state: CoreState): void {
+function trackMembers(state: CoreState): void {
   const { progress, config } = state;
-  const configuration = configurationOf(state);
-  if (state.followed !== configuration) {
-    state.followed = configuration;
+  const configuration = currentConfiguration(state);
+  if (state.trackedConfiguration !== configuration) {
+    state.trackedConfiguration = configuration;
     for (const member of members(configuration)) {
       if (member === config.id || progress.has(member)) continue;
       progress.set(member, makeProgress(state, member));
     }
-    state.hasLeavers = true;
+    state.hasRemovedMembers = true;
   }
-  if (state.hasLeavers) forgetLeavers(state);
+  if (state.hasRemovedMembers) dropRemovedMembers(state);
 }
 
-function forgetLeavers(state: CoreState): void {
+function dropRemovedMembers(state: CoreState): void {
   const { progress, config, nowNs } = state;
   const { current, currentIndex } = state.configurations;
-  state.hasLeavers = false;
-  for (const one of progress.values()) {
-    const isGone = !isMember(current, one.peer);
-    if (!isGone || currentIndex > state.commitIndex) one.leftNs = undefined;
-    else one.leftNs ??= nowNs;
-    if (nowNs - (one.leftNs ?? nowNs) >= config.electionTimeout.minNs) progress.delete(one.peer);
-    else if (isGone) state.hasLeavers = true;
+  state.hasRemovedMembers = false;
+  for (const peerProgress of progress.values()) {
+    const isGone = !isMember(current, peerProgress.peer);
+    if (!isGone || currentIndex > state.commitIndex) peerProgress.removedNs = undefined;
+    else peerProgress.removedNs ??= nowNs;
+    if (nowNs - (peerProgress.removedNs ?? nowNs) >= config.electionTimeout.minNs)
+      progress.delete(peerProgress.peer);
+    else if (isGone) state.hasRemovedMembers = true;
   }
 }
 
-type Refusal = Extract<AppendResponse['result'], { readonly success: false }>;
+type AppendRejection = Extract<AppendResponse['result'], { readonly success: false }>;
 
 /** Handles an AppendEntries response of the current term (§5.3). */
 export function onAppendResponse(state: CoreState, from: NodeId, message: AppendResponse): void {
@@ -137,7 +138,7 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
   probe(state, progress);
 }
 
-function awaitSnapshot(state: CoreState, progress: Progress, { hint }: Refusal): void {
+function awaitSnapshot(state: CoreState, progress: Progress, { hint }: AppendRejection): void {
   progress.matchIndex = logIndex(Math.min(progress.matchIndex, hint.index));
   progress.mode = 'snapshot';
   // Heartbeats now probe the log base, so one succeeds as soon as the snapshot is installed.
@@ -169,7 +170,7 @@ function probe(state: CoreState, progress: Progress): void {
 }
 
 /** Runs at the end of each leader step: advances the commit index, handles reads and replicates. */
-export function lead(state: CoreState): void {
+export function finishLeaderStep(state: CoreState): void {
   const { rules, config } = state;
   state.quorumHeardNs = quorumHeardNs(state);
   const isStale =
@@ -181,22 +182,23 @@ export function lead(state: CoreState): void {
     });
   if (isStale) return becomeFollower(state, state.hard.term, undefined);
   state.commitIndex = rules.leaderCommitIndex({
-    configuration: configurationOf(state),
+    configuration: currentConfiguration(state),
     matchIndex: (voter) => (voter === config.id ? ownMatchIndex(state) : matchIndex(state, voter)),
     commitIndex: state.commitIndex,
     currentTerm: state.hard.term,
     termAt: (index) => state.log.termAt(index),
   });
-  manageConfiguration(state);
-  followMembers(state);
+  advanceMembershipChange(state);
+  trackMembers(state);
   const isLeaving = mustLeave(state);
   // A removed leader sends one last heartbeat, so that the followers learn the commit index.
-  if (isLeaving) for (const one of state.progress.values()) one.sentNs = -Infinity;
-  takeReads(state);
+  if (isLeaving)
+    for (const peerProgress of state.progress.values()) peerProgress.sentNs = -Infinity;
+  processWaitingReads(state);
   if (state.durable >= state.silentUntil) {
     for (const progress of state.progress.values()) replicate(state, progress);
   }
-  if (isLeaving) askSuccessor(state);
+  if (isLeaving) transferBeforeLeaving(state);
   confirmReads(state);
 }
 
@@ -212,7 +214,7 @@ function matchIndex(state: CoreState, voter: NodeId): LogIndex {
 }
 
 function quorumHeardNs(state: CoreState): number {
-  return quorumValue(configurationOf(state), (voter) =>
+  return quorumValue(currentConfiguration(state), (voter) =>
     voter === state.config.id ? state.nowNs : (state.progress.get(voter)?.heardNs ?? -Infinity),
   );
 }
@@ -236,7 +238,7 @@ function replicate(state: CoreState, progress: Progress): void {
     while (
       progress.nextIndex <= log.lastIndex &&
       progress.inflight.length < config.maxInflightAppends &&
-      isWorthAnAppend(state, progress)
+      shouldSendBatch(state, progress)
     ) {
       sendAppend(state, progress, config.maxEntriesPerAppend);
     }
@@ -250,7 +252,7 @@ function replicate(state: CoreState, progress: Progress): void {
 }
 
 /** Nagle's algorithm (RFC 896): while an append is in flight, only a full batch is sent. */
-function isWorthAnAppend({ log, config }: CoreState, { inflight, nextIndex }: Progress): boolean {
+function shouldSendBatch({ log, config }: CoreState, { inflight, nextIndex }: Progress): boolean {
   return inflight.length === 0 || log.lastIndex - nextIndex + 1 >= config.maxEntriesPerAppend;
 }
 

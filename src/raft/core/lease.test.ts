@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LoneCore } from './testing/lone-core.ts';
+import { SingleCore } from './testing/single-core.ts';
 import { append, from } from './testing/messages.ts';
 import { ELECTION_NS } from './testing/network.ts';
 
@@ -9,7 +9,7 @@ test.each([
 ])(
   'with checkQuorum=%s a follower reports a vote refusal period of %i ns (thesis §6.4.1)',
   (checkQuorum, patienceNs) => {
-    const one = new LoneCore({}, { checkQuorum });
+    const one = new SingleCore({}, { checkQuorum });
     one.step(from('n2', append(1, [0, 0], { round: 3 })));
     expect(one.to('n2')).toMatchObject([{ result: { success: true }, patienceNs }]);
     one.step(from('n2', append(1, [7, 1], { round: 4 })));

@@ -1,16 +1,18 @@
 import { defined } from '../../lib/assert.ts';
 import { quorumValue } from './configuration.ts';
 import type { CoreConfig } from './core-config.ts';
-import { configurationOf, type CoreState } from './state.ts';
+import { currentConfiguration, type CoreState } from './state.ts';
 
 /** How often round start times are sampled per heartbeat interval. Rounding shortens leases. */
-const TIMES_PER_HEARTBEAT = 16;
+const ROUND_SAMPLES_PER_HEARTBEAT = 16;
 
 /**
  * Returns the vote refusal period: how long after contact with a leader this node promises to
  * reject votes. Leader leases rely on it.
  */
-export function patienceOf(config: Pick<CoreConfig, 'checkQuorum' | 'electionTimeout'>): number {
+export function voteRefusalPeriodNs(
+  config: Pick<CoreConfig, 'checkQuorum' | 'electionTimeout'>,
+): number {
   return config.checkQuorum ? config.electionTimeout.minNs : 0;
 }
 
@@ -21,7 +23,7 @@ export function openRound(state: CoreState): void {
   const { roundTimes, nowNs } = state;
   const { electionTimeout, heartbeatIntervalNs } = state.config;
   const lastNs = roundTimes.at(-1)?.openedNs ?? -Infinity;
-  if (nowNs - lastNs < heartbeatIntervalNs / TIMES_PER_HEARTBEAT) return;
+  if (nowNs - lastNs < heartbeatIntervalNs / ROUND_SAMPLES_PER_HEARTBEAT) return;
   roundTimes.push({ round: state.round, openedNs: nowNs });
   while ((roundTimes[0]?.openedNs ?? nowNs) < nowNs - electionTimeout.minNs) roundTimes.shift();
 }
@@ -38,9 +40,9 @@ export function ownLeaseEndNs(state: CoreState): number {
   const { config, rules, nowNs } = state;
   const { leaseDriftPpm: clockDriftPpm } = config;
   const electionTimeoutNsMin = config.electionTimeout.minNs;
-  return quorumValue(configurationOf(state), (voter) => {
+  return quorumValue(currentConfiguration(state), (voter) => {
     if (voter === config.id) {
-      const patienceNs = patienceOf(config);
+      const patienceNs = voteRefusalPeriodNs(config);
       return rules.leaseEndNs({ sentNs: nowNs, patienceNs, electionTimeoutNsMin, clockDriftPpm });
     }
     const { acknowledgedRound, patienceNs } = defined(
@@ -62,7 +64,7 @@ function openedNs({ roundTimes }: CoreState, round: number): number {
 }
 
 /** Renews the lease with each heartbeat as long as there have been recent lease reads. */
-export function keepLease(state: CoreState): void {
+export function renewLease(state: CoreState): void {
   const { nowNs, config } = state;
   if (!config.checkQuorum || nowNs - state.leaseWantedNs >= config.electionTimeout.minNs) return;
   const lastNs = state.roundTimes.at(-1)?.openedNs ?? -Infinity;

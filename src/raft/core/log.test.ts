@@ -8,7 +8,7 @@ import {
   NO_CONFIGURATION,
 } from './configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from './configuration-codec.ts';
-import { Configurations } from './configurations.ts';
+import { ConfigurationHistory } from './configurations.ts';
 import { LOG_START, RaftLog } from './log.ts';
 import { logOf } from './testing/network.ts';
 import { type Entry, logIndex, nodeId, term } from './types.ts';
@@ -45,7 +45,7 @@ test('the previous configuration follows appends and truncation (§6)', () => {
   const [one, two, three] = [['n1'], ['n1', 'n2'], ['n1', 'n2', 'n3']].map((names) =>
     makeConfiguration(names.map(nodeId)),
   ) as [Configuration, Configuration, Configuration];
-  const configurations = new Configurations(LOG_START, one);
+  const configurations = new ConfigurationHistory(LOG_START, one);
   expect(configurations).toMatchObject({ current: one, previous: one, currentIndex: 0 });
   const entries = [two, three].map((configuration, i): Entry => ({
     index: logIndex(i + 1),
@@ -53,9 +53,9 @@ test('the previous configuration follows appends and truncation (§6)', () => {
     kind: 'configuration',
     data: encodeConfiguration(configuration),
   }));
-  configurations.appended(entries);
+  configurations.onAppended(entries);
   expect(configurations).toMatchObject({ current: three, previous: two, currentIndex: 2 });
-  configurations.truncated(logIndex(2));
+  configurations.onTruncated(logIndex(2));
   expect(configurations).toMatchObject({ current: two, previous: one, currentIndex: 1 });
 });
 

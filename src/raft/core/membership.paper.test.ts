@@ -3,14 +3,14 @@ import { makeConfiguration } from './configuration.ts';
 import { encodeConfiguration } from './configuration-codec.ts';
 import {
   acknowledge,
-  answersOf,
+  acknowledgementsFrom,
   append,
   change,
   command,
   from,
   requestVote,
 } from './testing/messages.ts';
-import { ELECTION_NS, type Flight, HEARTBEAT_NS, TestNetwork } from './testing/network.ts';
+import { ELECTION_NS, type InFlightMessage, HEARTBEAT_NS, TestNetwork } from './testing/network.ts';
 import {
   type ChangeProgress,
   type Entry,
@@ -22,13 +22,13 @@ import {
 } from './types.ts';
 
 /** Formats the configuration as `OLD VOTERS -> NEW VOTERS + LEARNERS`. */
-function inForce({ configuration: { voters, outgoing, learners } }: Ready): string {
+function formatConfiguration({ configuration: { voters, outgoing, learners } }: Ready): string {
   const old = outgoing.length === 0 ? '' : `${outgoing.join(' ')} -> `;
   return old + voters.join(' ') + (learners.length === 0 ? '' : ` + ${learners.join(' ')}`);
 }
 
 /** Returns a network that records the outcome of every membership change. */
-function watched(size: number, spares: number, seed: number = 1) {
+function makeRecordingNetwork(size: number, spares: number, seed: number = 1) {
   const changes: ChangeProgress[] = [];
   const network = new TestNetwork({
     size,
@@ -41,13 +41,13 @@ function watched(size: number, spares: number, seed: number = 1) {
 
 const among =
   (...names: readonly string[]) =>
-  ({ from: sender, to }: Flight): boolean =>
+  ({ from: sender, to }: InFlightMessage): boolean =>
     names.some((name) => name === sender) && names.some((name) => name === to);
 
 /** Drops appends that carry entries after the given index. */
 const isUpTo =
   (last: number) =>
-  ({ message }: Flight): boolean =>
+  ({ message }: InFlightMessage): boolean =>
     message.type !== 'append-entries' || message.entries.every(({ index }) => index <= last);
 
 /** Returns the initial three members except the leader. */
@@ -56,8 +56,8 @@ function followersOf(leader: string): readonly string[] {
 }
 
 /** Starts replacing n1, n2, n3 with n4, n5, n6, and stops when only the leader has C_old,new. */
-function joint(seed: number = 1) {
-  const { network, changes } = watched(3, 3, seed);
+function startJointConsensus(seed: number = 1) {
+  const { network, changes } = makeRecordingNetwork(3, 3, seed);
   const leader = network.elect();
   network.step(leader.id, change(1, 'n4', 'n5', 'n6'));
   // Every message is delivered except those that carry C_old,new.
@@ -65,8 +65,8 @@ function joint(seed: number = 1) {
     () => changes.some(({ type }) => type === 'appended'),
     ({ message }) => message.type !== 'append-entries' || message.entries.every(isNotJoint),
   );
-  network.flights = [];
-  expect(inForce(leader.ready)).toBe('n1 n2 n3 -> n4 n5 n6');
+  network.inFlight = [];
+  expect(formatConfiguration(leader.ready)).toBe('n1 n2 n3 -> n4 n5 n6');
   return { network, changes, leader };
 }
 
@@ -82,7 +82,7 @@ function isRefusal(message: Message): boolean {
 }
 
 test('C_old can elect a leader that truncates an unreplicated C_old,new entry (§6, Figure 11)', () => {
-  const { network, leader } = joint();
+  const { network, leader } = startJointConsensus();
   const rest = followersOf(leader.id);
   network.runUntil(() => network.leaders.some(({ id }) => id !== leader.id), among(...rest));
   const next = network.leaders.find(({ id }) => id !== leader.id);
@@ -93,14 +93,14 @@ test('C_old can elect a leader that truncates an unreplicated C_old,new entry (�
   network.runUntil(() => leader.ready.commitIndex === next.ready.commitIndex);
   // The new leader truncated the old leader's C_old,new, which restored the previous configuration.
   expect(leader.ready.role).toBe('follower');
-  expect(inForce(leader.ready)).toBe('n1 n2 n3 + n4 n5 n6');
+  expect(formatConfiguration(leader.ready)).toBe('n1 n2 n3 + n4 n5 n6');
 });
 
 test.each([
   ['old', ['n1', 'n2', 'n3']],
   ['new', ['n4', 'n5', 'n6']],
 ])('during joint consensus the %s voters alone cannot commit (§6)', (_, half) => {
-  const { network, leader } = joint();
+  const { network, leader } = startJointConsensus();
   const { commitIndex } = leader.ready;
   network.step(leader.id, command(7));
   for (let round = 0; round < 8; round++) {
@@ -117,13 +117,13 @@ test.each([
 ])(
   'once C_old,new is committed the %s voters alone cannot elect a leader (§6, Figure 11)',
   (_, half) => {
-    const { network, leader } = joint();
+    const { network, leader } = startJointConsensus();
     const own = leader.ready.lastIndex;
     // C_old,new is committed, but only the leader has C_new.
     network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
-    expect(inForce(leader.ready)).toBe('n4 n5 n6');
+    expect(formatConfiguration(leader.ready)).toBe('n4 n5 n6');
     network.crash(leader.id);
-    network.flights = [];
+    network.inFlight = [];
     for (let waitedNs = 0; waitedNs < 10 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
       network.advance(HEARTBEAT_NS);
       network.settle(among(...half));
@@ -137,7 +137,7 @@ test.each([
 );
 
 test('C_new commits without the old voters, and a removed leader does not count itself (§6, Figure 11)', () => {
-  const { network, leader, changes } = joint();
+  const { network, leader, changes } = startJointConsensus();
   const own = leader.ready.lastIndex;
   network.runUntil(() => leader.ready.commitIndex >= own, undefined);
   const cNew = leader.ready.configurationIndex;
@@ -152,12 +152,12 @@ test('C_new commits without the old voters, and a removed leader does not count 
 });
 
 test('a leader that is not in C_new steps down once C_new is committed (§6)', () => {
-  const { network, leader } = joint();
+  const { network, leader } = startJointConsensus();
   const own = leader.ready.lastIndex;
   network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
-  network.flights = [];
+  network.inFlight = [];
   const cNew = leader.ready.configurationIndex;
-  expect(inForce(leader.ready)).toBe('n4 n5 n6');
+  expect(formatConfiguration(leader.ready)).toBe('n4 n5 n6');
   const { term: led } = leader.ready;
   // Two new voters acknowledge C_new, which commits it.
   for (const name of ['n4', 'n5']) {
@@ -166,21 +166,22 @@ test('a leader that is not in C_new steps down once C_new is committed (§6)', (
   }
   const committing = leader.ready;
   expect(committing).toMatchObject({ role: 'leader', commitIndex: cNew });
-  const told = committing.messages.filter(
+  const commitNotices = committing.messages.filter(
     ({ message }) => message.type === 'append-entries' && message.leaderCommit === cNew,
   );
-  expect(new Set(told.map(({ to }) => to)), 'removed members also learn the commit index').toEqual(
-    new Set(['n1', 'n2', 'n3', 'n4', 'n5', 'n6'].filter((name) => name !== leader.id)),
-  );
+  expect(
+    new Set(commitNotices.map(({ to }) => to)),
+    'removed members also learn the commit index',
+  ).toEqual(new Set(['n1', 'n2', 'n3', 'n4', 'n5', 'n6'].filter((name) => name !== leader.id)));
   const successors = committing.messages.filter(({ message }) => message.type === 'timeout-now');
   expect(
     successors.map(({ to }) => to),
     'the successor need not wait for an election timeout (thesis §3.10)',
   ).toEqual(['n4']);
   expect(committing.deadlineNs, 'the next step is due immediately').toBe(network.nowNs);
-  const asked = network.step(leader.id, change(2, 'n1', 'n2', 'n3'), command(8));
-  expect(asked).toMatchObject({ role: 'follower', term: led, entries: [], refused: [8] });
-  expect(asked.changes).toEqual([{ type: 'refused', id: 2, why: 'not-leader' }]);
+  const afterStepDown = network.step(leader.id, change(2, 'n1', 'n2', 'n3'), command(8));
+  expect(afterStepDown).toMatchObject({ role: 'follower', term: led, entries: [], refused: [8] });
+  expect(afterStepDown.changes).toEqual([{ type: 'refused', id: 2, why: 'not-leader' }]);
   // The old leader knows that it was removed and never campaigns again.
   for (let i = 0; i < 20; i++) {
     network.nowNs += ELECTION_NS.maxNs;
@@ -192,18 +193,20 @@ test('a leader that is not in C_new steps down once C_new is committed (§6)', (
 });
 
 test('a new leader completes a membership change that it finds in its log (§6)', () => {
-  const { network, leader } = joint();
+  const { network, leader } = startJointConsensus();
   // Two old and two new voters have C_old,new when the leader crashes.
   const got = [followersOf(leader.id)[0] ?? '', 'n4', 'n5'];
   network.advance(HEARTBEAT_NS);
   network.settle(({ to, message }) => got.includes(to) || isRefusal(message));
-  expect(got.map((name) => inForce(network.node(name).ready))).toEqual(
+  expect(got.map((name) => formatConfiguration(network.node(name).ready))).toEqual(
     got.map(() => 'n1 n2 n3 -> n4 n5 n6'),
   );
   network.crash(leader.id);
-  network.flights = [];
+  network.inFlight = [];
   const names = ['n4', 'n5', 'n6'];
-  network.runUntil(() => names.every((name) => inForce(network.node(name).ready) === 'n4 n5 n6'));
+  network.runUntil(() =>
+    names.every((name) => formatConfiguration(network.node(name).ready) === 'n4 n5 n6'),
+  );
   const [last] = network.leaders;
   expect(last?.ready.term).toBeGreaterThan(leader.ready.term);
 });
@@ -221,17 +224,17 @@ test('a removed voter campaigns until it knows that its removal is committed (th
   network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
   network.sync(leader.id);
   network.crash(leader.id);
-  network.flights = [];
+  network.inFlight = [];
   network.restart(leader.id);
-  expect(inForce(leader.ready)).toBe(stays);
-  expect(inForce(network.node(stays).ready)).toBe(`n1 n2 -> ${stays}`);
+  expect(formatConfiguration(leader.ready)).toBe(stays);
+  expect(formatConfiguration(network.node(stays).ready)).toBe(`n1 n2 -> ${stays}`);
   // The remaining voter needs the vote of the removed one, whose log is longer.
   network.runUntil(() => network.leaders.some(({ id }) => id === stays));
-  expect(inForce(network.node(stays).ready)).toBe(stays);
+  expect(formatConfiguration(network.node(stays).ready)).toBe(stays);
 });
 
 test('a learner receives the log but neither counts toward a quorum nor campaigns (§6, thesis §4.2.1)', () => {
-  const { network, changes } = watched(3, 1);
+  const { network, changes } = makeRecordingNetwork(3, 1);
   const leader = network.elect();
   network.step(leader.id, change(1, 'n1', 'n2', 'n3', 'n4'));
   const { commitIndex } = leader.ready;
@@ -242,7 +245,7 @@ test('a learner receives the log but neither counts toward a quorum nor campaign
   }
   expect(leader.ready).toMatchObject({ commitIndex, role: 'follower' });
   expect(network.logOf('n4').at(-1)?.index).toBe(leader.ready.lastIndex);
-  expect(inForce(network.node('n4').ready)).toBe('n1 n2 n3 + n4');
+  expect(formatConfiguration(network.node('n4').ready)).toBe('n1 n2 n3 + n4');
   for (let i = 0; i < 5; i++) {
     network.nowNs += ELECTION_NS.maxNs;
     expect(network.step('n4', { type: 'tick' })).toMatchObject({ role: 'follower', messages: [] });
@@ -251,7 +254,7 @@ test('a learner receives the log but neither counts toward a quorum nor campaign
 });
 
 test('a node votes for a candidate and follows a leader that are not in its configuration (§6)', () => {
-  const { network } = watched(3, 1);
+  const { network } = makeRecordingNetwork(3, 1);
   const vote = network.step('n4', from('n2', requestVote(3, 0, 0)));
   expect(vote.messagesAfterSync).toMatchObject([{ to: 'n2', message: { granted: true } }]);
   const heard = network.step('n1', from('n9', append(3, [0, 0], {})));
@@ -259,15 +262,15 @@ test('a node votes for a candidate and follows a leader that are not in its conf
 });
 
 test('a membership change is aborted before the voters change if a new member does not catch up (thesis §4.2.1)', () => {
-  const { network, changes } = watched(3, 1);
+  const { network, changes } = makeRecordingNetwork(3, 1);
   const leader = network.elect();
   network.crash('n4');
   network.step(leader.id, change(1, 'n1', 'n2', 'n4'));
   network.settle();
-  expect(inForce(leader.ready)).toBe('n1 n2 n3 + n4');
+  expect(formatConfiguration(leader.ready)).toBe('n1 n2 n3 + n4');
   network.runUntil(() => changes.length > 0);
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'behind' }]);
-  expect(inForce(leader.ready)).toBe('n1 n2 n3');
+  expect(formatConfiguration(leader.ready)).toBe('n1 n2 n3');
   // The next change is accepted.
   network.settle();
   network.step(leader.id, change(2, 'n1', 'n2'));
@@ -276,7 +279,7 @@ test('a membership change is aborted before the voters change if a new member do
 });
 
 test('a membership change is aborted after ten slow catch-up rounds (thesis §4.2.1)', () => {
-  const { network, changes } = watched(1, 1);
+  const { network, changes } = makeRecordingNetwork(1, 1);
   const leader = network.elect();
   const { term: led } = leader.ready;
   network.step(leader.id, change(1, 'n1', 'n2'));
@@ -294,7 +297,7 @@ test('a membership change is aborted after ten slow catch-up rounds (thesis §4.
 });
 
 test('entries appended during a slow catch-up round are replicated in another round (thesis §4.2.1)', () => {
-  const { network, changes } = watched(1, 1);
+  const { network, changes } = makeRecordingNetwork(1, 1);
   const leader = network.elect();
   const { term: led } = leader.ready;
   network.step(leader.id, change(1, 'n1', 'n2'));
@@ -309,12 +312,12 @@ test('entries appended during a slow catch-up round are replicated in another ro
   expect(changes, 'the learner still lacks the entry appended during the first round').toEqual([]);
   network.step(leader.id, from('n2', acknowledge(led, first + 1)));
   expect(changes, 'the leader first checks that the new voters respond').toEqual([]);
-  network.step(leader.id, ...answersOf(leader, first + 1, 'n2'));
+  network.step(leader.id, ...acknowledgementsFrom(leader, first + 1, 'n2'));
   expect(changes).toMatchObject([{ type: 'appended', id: 1 }]);
 });
 
 test('only the leader accepts membership changes, with valid voters and one at a time (§6)', () => {
-  const { network, changes } = watched(3, 3);
+  const { network, changes } = makeRecordingNetwork(3, 3);
   network.step('n2', change(1, 'n1'));
   expect(changes.pop()).toEqual({ type: 'refused', id: 1, why: 'not-leader' });
   const leader = network.elect();
@@ -336,8 +339,8 @@ test('only the leader accepts membership changes, with valid voters and one at a
 });
 
 test('a leader rejects membership changes until it has committed an entry of its term (raft-dev 2015, etcd#12359)', () => {
-  const { network, changes } = watched(3, 0);
-  const noAppends = ({ message }: Flight): boolean => message.type !== 'append-entries';
+  const { network, changes } = makeRecordingNetwork(3, 0);
+  const noAppends = ({ message }: InFlightMessage): boolean => message.type !== 'append-entries';
   network.runUntil(() => network.leaders.length === 1, noAppends);
   const [leader] = network.leaders;
   network.step(leader?.id ?? '', change(1, 'n1', 'n2'));
@@ -345,12 +348,12 @@ test('a leader rejects membership changes until it has committed an entry of its
 });
 
 test('a node that is unaware of its removal cannot depose the leader (§6)', () => {
-  const { network } = watched(4, 0);
+  const { network } = makeRecordingNetwork(4, 0);
   const leader = network.elect();
   const gone = ['n1', 'n2', 'n3', 'n4'].find((name) => name !== leader.id) ?? '';
   const rest = ['n1', 'n2', 'n3', 'n4'].filter((name) => name !== gone);
   network.step(leader.id, change(1, ...rest));
-  const isLost = ({ to }: Flight): boolean => to !== gone;
+  const isLost = ({ to }: InFlightMessage): boolean => to !== gone;
   network.runUntil(() => leader.ready.configuration.voters.length === 3, isLost);
   // The leader stops sending to the removed node.
   for (let waitedNs = 0; waitedNs < 2 * ELECTION_NS.minNs; waitedNs += HEARTBEAT_NS) {
@@ -382,7 +385,7 @@ test('a sole voter sends nothing to a learner until its term is durable (§5.2)'
   const elected = network.step('n1', { type: 'tick' });
   expect(elected).toMatchObject({ role: 'leader', term: 2, messages: [] });
   network.sync('n1');
-  expect(network.flights.map(({ to }) => to)).toEqual(['n2']);
+  expect(network.inFlight.map(({ to }) => to)).toEqual(['n2']);
 });
 
 test('overwriting configuration entries restores the earlier configuration, at any depth (§6)', () => {
@@ -394,13 +397,15 @@ test('overwriting configuration entries restores the earlier configuration, at a
     data: encodeConfiguration(makeConfiguration(voters.map(nodeId))),
   });
   const two = [of(1, 1, 'n1', 'n2'), of(2, 1, 'n1')];
-  expect(inForce(network.step('n3', from('n1', append(1, [0, 0], { entries: two }))))).toBe('n1');
+  expect(
+    formatConfiguration(network.step('n3', from('n1', append(1, [0, 0], { entries: two })))),
+  ).toBe('n1');
   const other = [{ ...of(2, 2, 'n2', 'n3'), kind: 'command' as const }];
   const half = network.step('n3', from('n2', append(2, [1, 1], { entries: other })));
-  expect(inForce(half)).toBe('n1 n2');
+  expect(formatConfiguration(half)).toBe('n1 n2');
   const none = [{ ...of(1, 3, 'n2'), kind: 'noop' as const }];
   const whole = network.step('n3', from('n2', append(3, [0, 0], { entries: none })));
-  expect(inForce(whole)).toBe('n1 n2 n3');
+  expect(formatConfiguration(whole)).toBe('n1 n2 n3');
 });
 
 test.each([
@@ -417,13 +422,13 @@ test.each([
   'the cluster keeps committing after its voters change from %s (§6)',
   (_, size, voters) => {
     for (let seed = 1; seed <= 8; seed++) {
-      const { network } = watched(size, 6 - size, seed);
+      const { network } = makeRecordingNetwork(size, 6 - size, seed);
       const first = network.elect();
       network.step(first.id, command(1));
       network.settle();
       network.step(first.id, change(1, ...voters));
       network.runUntil(() =>
-        voters.every((name) => inForce(network.node(name).ready) === voters.join(' ')),
+        voters.every((name) => formatConfiguration(network.node(name).ready) === voters.join(' ')),
       );
       network.runUntil(() => network.leaders.some(({ id }) => voters.includes(id as never)));
       const leader = network.leaders.find(({ id }) => voters.includes(id as never)) ?? first;

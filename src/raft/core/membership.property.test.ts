@@ -17,7 +17,7 @@ import { type Entry, type LogIndex, nodeId, type NodeId, type Ready, type Term }
 const MS = 1_000_000;
 
 /** Checks the safety invariants while a random schedule of membership changes runs. */
-class Witness {
+class InvariantChecker {
   readonly leaderOfTerm = new Map<Term, NodeId>();
   readonly committed = new Map<LogIndex, Entry>();
   readonly readsFrom = new Map<number, number>();
@@ -70,9 +70,9 @@ class Witness {
 }
 
 /** Runs five nodes under random membership changes, crashes, message loss and reordering. */
-function runSchedule(seed: number, rules: Rules, steps: number): Witness {
+function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecker {
   const random = makeRandom(seed);
-  const witness = new Witness();
+  const checker = new InvariantChecker();
   const size = random.pick([1, 2, 3, 3]);
   const network = new TestNetwork({
     size,
@@ -81,7 +81,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
     rules,
     electionTimeout: { minNs: random.pick([250, 1000, 1900]) * MS, maxNs: 2000 * MS },
     pipeline: { maxEntriesPerAppend: random.pick([1, 4]) },
-    onReady: (node, ready) => witness.onReady(node, ready),
+    onReady: (node, ready) => checker.onReady(node, ready),
   });
   const names = [...network.nodes.keys()];
   const [crashRate, lossRate] = [random.pick([0, 0.002, 0.01]), random.pick([0, 0.02, 0.15])];
@@ -95,12 +95,12 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
       if (dice < 0.2) network.restart(name);
     } else if (dice < crashRate) {
       network.crash(name);
-      witness.crashed(network.node(name));
+      checker.crashed(network.node(name));
     } else if (dice < 0.15) network.sync(name);
     else if (dice < 0.22)
       network.step(name, { type: 'propose', id, data: Uint8Array.of(id & 255) });
     else if (dice < 0.27) {
-      witness.readsFrom.set(id, witness.acknowledged);
+      checker.readsFrom.set(id, checker.acknowledged);
       network.step(name, { type: 'read', id });
     } else if (dice < 0.27 + changeRate) {
       const voters = random.shuffle(names).slice(0, random.integer(1, names.length));
@@ -108,25 +108,25 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
     } else if (dice < 0.38) network.advance(random.integer(0, tickMs) * MS);
     else if (dice < 0.383) cut = new Set(names.filter(() => random.float() < 0.4));
     else if (dice < 0.387) cut = new Set();
-    const index = random.float() < 0.7 ? 0 : random.integer(0, network.flights.length);
-    const flight = network.flights[index];
+    const index = random.float() < 0.7 ? 0 : random.integer(0, network.inFlight.length);
+    const flight = network.inFlight[index];
     if (flight === undefined) continue;
     if (cut.has(flight.from) !== cut.has(flight.to) || random.float() < lossRate) {
-      network.flights.splice(index, 1);
+      network.inFlight.splice(index, 1);
       continue;
     }
-    if (random.float() < 0.03) network.flights.push(flight);
+    if (random.float() < 0.03) network.inFlight.push(flight);
     network.deliver(flight);
   }
   if (rules === PAPER_RULES) expectProgress(network);
-  return witness;
+  return checker;
 }
 
 /** Heals all faults and expects a leader, no unfinished change, and a new entry on all voters. */
 function expectProgress(network: TestNetwork): void {
   const nodes = [...network.nodes.values()];
   for (const node of nodes) if (!node.isUp) network.restart(node.id);
-  network.flights = [];
+  network.inFlight = [];
   const leading = (): TestNode | undefined =>
     network.leaders.toSorted((a, b) => b.ready.term - a.ready.term)[0];
   const isAtRest = (): boolean => {
@@ -156,11 +156,11 @@ test('random membership changes under crashes, loss and reordering are safe and 
   const total = { committed: 0, served: 0, changed: 0, finishedByOthers: 0 };
   for (let seed = 1; seed <= 120; seed++) {
     try {
-      const witness = runSchedule(seed, PAPER_RULES, 3000);
-      total.committed += witness.committed.size;
-      total.served += witness.served;
-      total.changed += witness.changed;
-      total.finishedByOthers += witness.finishedByOthers;
+      const checker = runSchedule(seed, PAPER_RULES, 3000);
+      total.committed += checker.committed.size;
+      total.served += checker.served;
+      total.changed += checker.changed;
+      total.finishedByOthers += checker.finishedByOthers;
     } catch (cause) {
       throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
     }

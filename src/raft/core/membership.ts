@@ -1,7 +1,12 @@
 import { type Configuration, isJoint, isSameSet, isVoter, members } from './configuration.ts';
 import { encodeConfiguration } from './configuration-codec.ts';
 import { openRound } from './lease.ts';
-import { appendOwn, configurationOf, type CoreState, type PlannedChange } from './state.ts';
+import {
+  appendAsLeader,
+  currentConfiguration,
+  type CoreState,
+  type PlannedChange,
+} from './state.ts';
 import type { ChangeRefusal, Entry, Input, NodeId, RequestId } from './types.ts';
 
 /**
@@ -24,28 +29,28 @@ export function onChangeConfiguration(
   state: CoreState,
   { id, voters, addresses }: Extract<Input, { readonly type: 'change-configuration' }>,
 ): void {
-  const why = refusalOf(state, voters);
+  const why = findRefusalReason(state, voters);
   if (why !== undefined) return refuse(state, id, why);
-  const current = configurationOf(state);
+  const current = currentConfiguration(state);
   const known = new Map([...current.addresses, ...addresses]);
   const learners = voters.filter((voter) => !current.voters.includes(voter));
   if (learners.length > 0) append(state, { ...current, learners, addresses: known });
-  state.planned = {
+  state.plannedChange = {
     id,
     voters,
     addresses: known,
     deadlineNs: state.nowNs + state.config.catchUpTimeoutNs,
     round: 1,
-    roundBeganNs: state.nowNs,
+    roundStartNs: state.nowNs,
     targetIndex: state.log.lastIndex,
-    asked: learners.length > 0 ? undefined : askWhoLives(state),
+    livenessCheck: learners.length > 0 ? undefined : startLivenessCheck(state),
   };
 }
 
-function refusalOf(state: CoreState, voters: readonly NodeId[]): ChangeRefusal | undefined {
+function findRefusalReason(state: CoreState, voters: readonly NodeId[]): ChangeRefusal | undefined {
   if (state.role !== 'leader') return 'not-leader';
   if (voters.length === 0 || new Set(voters).size !== voters.length) return 'bad-voters';
-  if (state.planned !== undefined) return 'change-under-way';
+  if (state.plannedChange !== undefined) return 'change-under-way';
   const { configurations, commitIndex, log, rules } = state;
   const mayBegin = rules.mayBeginChange({
     configuration: configurations.current,
@@ -63,9 +68,10 @@ function refuse(state: CoreState, id: RequestId, why: ChangeRefusal): void {
 }
 
 /** Advances a membership change in each leader step, after the commit index is updated. */
-export function manageConfiguration(state: CoreState): void {
-  const { configurations, commitIndex, rules, planned } = state;
-  if (planned?.asked !== undefined) beginWhenAnswered(state, planned, planned.asked);
+export function advanceMembershipChange(state: CoreState): void {
+  const { configurations, commitIndex, rules, plannedChange } = state;
+  if (plannedChange?.livenessCheck !== undefined)
+    beginIfQuorumResponded(state, plannedChange, plannedChange.livenessCheck);
   const { current, currentIndex } = configurations;
   if (isJoint(current)) {
     if (rules.mayEndJoint({ configurationIndex: currentIndex, commitIndex })) {
@@ -73,8 +79,8 @@ export function manageConfiguration(state: CoreState): void {
     }
     return;
   }
-  if (planned === undefined || planned.asked !== undefined) return;
-  if (currentIndex <= commitIndex) catchUp(state, planned);
+  if (plannedChange === undefined || plannedChange.livenessCheck !== undefined) return;
+  if (currentIndex <= commitIndex) catchUp(state, plannedChange);
 }
 
 /**
@@ -88,52 +94,52 @@ function catchUp(state: CoreState, change: PlannedChange): void {
     (learner) => (progress.get(learner)?.matchIndex ?? 0) < change.targetIndex,
   );
   if (isBehind) {
-    if (nowNs >= change.deadlineNs) giveUp(state, change, 'behind');
+    if (nowNs >= change.deadlineNs) abortChange(state, change, 'behind');
     return;
   }
-  if (nowNs - change.roundBeganNs < config.electionTimeout.minNs) {
-    change.asked = askWhoLives(state);
+  if (nowNs - change.roundStartNs < config.electionTimeout.minNs) {
+    change.livenessCheck = startLivenessCheck(state);
     return;
   }
-  if (change.round === CATCH_UP_ROUNDS_MAX) return giveUp(state, change, 'behind');
+  if (change.round === CATCH_UP_ROUNDS_MAX) return abortChange(state, change, 'behind');
   change.round += 1;
-  change.roundBeganNs = nowNs;
+  change.roundStartNs = nowNs;
   change.targetIndex = state.log.lastIndex;
 }
 
 /** Starts a heartbeat round, because a recently seen node may have failed since. */
-function askWhoLives(state: CoreState): NonNullable<PlannedChange['asked']> {
+function startLivenessCheck(state: CoreState): NonNullable<PlannedChange['livenessCheck']> {
   openRound(state);
   return { round: state.round, openedNs: state.nowNs };
 }
 
-function beginWhenAnswered(
+function beginIfQuorumResponded(
   state: CoreState,
   change: PlannedChange,
-  asked: NonNullable<PlannedChange['asked']>,
+  livenessCheck: NonNullable<PlannedChange['livenessCheck']>,
 ): void {
-  const canDecide = state.rules.canDecide({
+  const canDecide = state.rules.newVotersRespond({
     voters: change.voters,
     answers: (voter) =>
       voter === state.config.id ||
-      (state.progress.get(voter)?.acknowledgedRound ?? 0) >= asked.round,
+      (state.progress.get(voter)?.acknowledgedRound ?? 0) >= livenessCheck.round,
   });
-  if (canDecide) return begin(state, change);
-  if (state.nowNs - asked.openedNs < state.config.electionTimeout.minNs) return;
-  giveUp(state, change, 'unheard');
+  if (canDecide) return beginChange(state, change);
+  if (state.nowNs - livenessCheck.openedNs < state.config.electionTimeout.minNs) return;
+  abortChange(state, change, 'unheard');
 }
 
-function giveUp(state: CoreState, { id }: PlannedChange, why: ChangeRefusal): void {
-  state.planned = undefined;
-  const current = configurationOf(state);
+function abortChange(state: CoreState, { id }: PlannedChange, why: ChangeRefusal): void {
+  state.plannedChange = undefined;
+  const current = currentConfiguration(state);
   if (current.learners.length > 0) append(state, { ...current, learners: [] });
   refuse(state, id, why);
 }
 
 /** Appends the entry that decides the change: `C_old,new`, unless the voters stay the same. */
-function begin(state: CoreState, { id, voters, addresses }: PlannedChange): void {
-  state.planned = undefined;
-  const current = configurationOf(state);
+function beginChange(state: CoreState, { id, voters, addresses }: PlannedChange): void {
+  state.plannedChange = undefined;
+  const current = currentConfiguration(state);
   const isSame = isSameSet(voters, current.voters);
   const outgoing = isSame ? [] : current.voters;
   const { index, term } = append(state, { voters, outgoing, learners: [], addresses });
@@ -143,14 +149,14 @@ function begin(state: CoreState, { id, voters, addresses }: PlannedChange): void
 function append(state: CoreState, configuration: Configuration): Entry {
   const { addresses } = configuration;
   const all = members(configuration);
-  const kept = new Map([...addresses].filter(([node]) => all.includes(node)));
-  const data = encodeConfiguration({ ...configuration, addresses: kept });
-  return appendOwn(state, { kind: 'configuration', data });
+  const memberAddresses = new Map([...addresses].filter(([node]) => all.includes(node)));
+  const data = encodeConfiguration({ ...configuration, addresses: memberAddresses });
+  return appendAsLeader(state, { kind: 'configuration', data });
 }
 
-export function mayStand({ config, configurations, commitIndex, rules }: CoreState): boolean {
+export function mayCampaign({ config, configurations, commitIndex, rules }: CoreState): boolean {
   const { current, currentIndex } = configurations;
-  return rules.mayStand({
+  return rules.mayCampaign({
     isVoter: isVoter(current, config.id),
     wasVoter: isVoter(configurations.previous, config.id),
     configurationIndex: currentIndex,

@@ -81,7 +81,7 @@ test('a vote lost in a crash before fsync was never sent, so the node may vote a
   network.step('n1', from('n2', requestVote(1, 0, 0)));
   network.crash('n1');
   network.restart('n1');
-  expect(network.flights).toEqual([]);
+  expect(network.inFlight).toEqual([]);
   network.nowNs += ELECTION_NS.minNs;
   const other = network.step('n1', from('n3', requestVote(1, 0, 0)));
   expect(other.messagesAfterSync).toMatchObject([{ to: n3, message: { granted: true } }]);
@@ -128,7 +128,7 @@ test('a new leader commits a no-op entry and sends heartbeats (§5.2, §8)', () 
   const leader = network.elect();
   expect(leader.applied).toMatchObject([{ kind: 'noop', index: 1, term: leader.ready.term }]);
   network.advance(HEARTBEAT_NS);
-  const beats = network.flights.filter(({ message }) => message.type === 'append-entries');
+  const beats = network.inFlight.filter(({ message }) => message.type === 'append-entries');
   expect(beats.map(({ to }) => to).toSorted()).toEqual(
     [n1, n2, n3].filter((id) => id !== leader.id),
   );
@@ -140,11 +140,11 @@ test('an entry is committed when a majority has it on disk, the leader included 
   const ready = network.step(leader.id, command(7));
   expect(ready.accepted).toEqual([{ id: 7, index: 2, term: leader.ready.term }]);
   // Both followers receive the entry, but no node has synced it yet.
-  for (const flight of network.flights) network.deliver(flight);
-  expect(network.flights, 'followers acknowledge only durable entries').toEqual([]);
+  for (const flight of network.inFlight) network.deliver(flight);
+  expect(network.inFlight, 'followers acknowledge only durable entries').toEqual([]);
   const [follower] = [...network.nodes.values()].filter((node) => node !== leader);
   network.sync(follower?.id ?? '');
-  for (const flight of network.flights) network.deliver(flight);
+  for (const flight of network.inFlight) network.deliver(flight);
   expect(leader.applied, 'one follower is not a majority').toHaveLength(1);
   network.sync(leader.id);
   expect(leader.applied).toHaveLength(2);
@@ -154,9 +154,9 @@ test('two followers can commit an entry before the leader has synced it (thesis 
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   network.step(leader.id, command(1));
-  for (const flight of network.flights) network.deliver(flight);
+  for (const flight of network.inFlight) network.deliver(flight);
   for (const node of network.nodes.values()) if (node !== leader) network.sync(node.id);
-  for (const flight of network.flights) network.deliver(flight);
+  for (const flight of network.inFlight) network.deliver(flight);
   expect(leader.writes).not.toEqual([]);
   expect(leader.applied).toHaveLength(2);
 });
@@ -243,7 +243,7 @@ test('followers with slow disks still respond to heartbeats, so the leader stays
   network.step(leader.id, command(1));
   for (let ns = 0; ns < 3 * ELECTION_NS.maxNs; ns += HEARTBEAT_NS) {
     network.advance(HEARTBEAT_NS);
-    while (network.flights[0] !== undefined) network.deliver(network.flights[0]);
+    while (network.inFlight[0] !== undefined) network.deliver(network.inFlight[0]);
   }
   expect(leader.ready.role).toBe('leader');
   expect(leader.applied, 'an entry is not committed before it is durable').toHaveLength(1);
@@ -384,11 +384,11 @@ test('a read is confirmed only by a heartbeat round that started after the read 
   network.settle();
   network.step(leader.id, { type: 'read', id: 1 });
   expect(served).toEqual([]);
-  const rounds = network.flights;
-  network.flights = [];
+  const rounds = network.inFlight;
+  network.inFlight = [];
   network.step(leader.id, { type: 'read', id: 2 });
   for (const flight of rounds) network.deliver(flight);
-  const answers = network.flights.filter(({ to }) => to === leader.id);
+  const answers = network.inFlight.filter(({ to }) => to === leader.id);
   const answer = answers[0];
   expect(answer).toBeDefined();
   if (answer !== undefined) network.deliver(answer);
@@ -445,9 +445,9 @@ test('reordered appends cause a linear, not quadratic, number of messages (§5.3
     const leader = network.elect();
     network.step(leader.id, ...Array.from({ length: 40 }, (_, i) => command(i)));
     let delivered = 0;
-    while (network.flights.length > 0) {
+    while (network.inFlight.length > 0) {
       for (const node of network.nodes.values()) if (node.writes.length > 0) network.sync(node.id);
-      network.deliver(random.pick(network.flights));
+      network.deliver(random.pick(network.inFlight));
       delivered += 1;
     }
     network.settle();

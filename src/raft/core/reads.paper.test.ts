@@ -15,7 +15,7 @@ import {
 
 const read = (id: number): Input => ({ type: 'read', id });
 
-interface Reading {
+interface ReadFixture {
   readonly network: TestNetwork;
   readonly leader: TestNode;
   readonly followers: readonly NodeId[];
@@ -24,7 +24,7 @@ interface Reading {
 }
 
 /** Returns a cluster whose leader has committed an entry of its term. */
-function reading(size: number): Reading {
+function makeReadFixture(size: number): ReadFixture {
   const served: Ready['reads'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void served.push(...ready.reads);
   const network = new TestNetwork({ size, seed: 1, onReady });
@@ -43,7 +43,7 @@ function roundOf({ messages }: Ready): number {
 }
 
 test('the read index is the commit index at the time the read arrived (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const before = leader.ready.commitIndex;
   const round = roundOf(network.step(leader.id, read(1)));
@@ -58,7 +58,7 @@ test('the read index is the commit index at the time the read arrived (thesis §
 });
 
 test('reads that arrive in one step share one heartbeat round (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(5);
+  const { network, leader, followers, served } = makeReadFixture(5);
   const ready = network.step(leader.id, read(1), read(2), read(3));
   expect(ready.messages.map(({ to }) => to)).toEqual(followers);
   network.settle();
@@ -66,7 +66,7 @@ test('reads that arrive in one step share one heartbeat round (thesis §6.4)', (
 });
 
 test('a read is confirmed only by a majority, which includes the leader (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(5);
+  const { network, leader, followers, served } = makeReadFixture(5);
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
   const round = roundOf(network.step(leader.id, read(1)));
@@ -78,7 +78,7 @@ test('a read is confirmed only by a majority, which includes the leader (thesis 
 });
 
 test('a response to an older heartbeat round does not confirm a newer round (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(5);
+  const { network, leader, followers, served } = makeReadFixture(5);
   const [first = leader.id, second = leader.id, third = leader.id] = followers;
   const at = leader.ready.term;
   const older = roundOf(network.step(leader.id, read(1)));
@@ -95,7 +95,7 @@ test('a response to an older heartbeat round does not confirm a newer round (the
 });
 
 test('a response from an older term does not confirm a read (§5.1, thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
   network.step(leader.id, from(follower, acknowledge(leader.ready.term - 1, 1, 1000)));
@@ -103,7 +103,7 @@ test('a response from an older term does not confirm a read (§5.1, thesis §6.4
 });
 
 test('a rejected append still confirms its heartbeat round (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const round = roundOf(network.step(leader.id, read(1)));
   const index = logIndex(9);
@@ -139,7 +139,7 @@ test('a read that arrives before the first commit of the term is served after th
 });
 
 test('a deposed leader rejects its unconfirmed reads (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
   const later = append(leader.ready.term + 1, [1, 1], {});
@@ -150,11 +150,11 @@ test('a deposed leader rejects its unconfirmed reads (thesis §6.4)', () => {
 });
 
 test('a re-elected leader does not reuse heartbeat round numbers (thesis §6.4)', () => {
-  const { network, leader, followers } = reading(3);
+  const { network, leader, followers } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const first = roundOf(network.step(leader.id, read(1)));
   network.step(leader.id, from(follower, append(leader.ready.term + 1, [1, 1], {})));
-  network.flights = [];
+  network.inFlight = [];
   network.runUntil(
     () => leader.ready.role === 'leader',
     ({ from: sender, message }) => message.type !== 'request-vote' || sender === leader.id,
@@ -164,7 +164,7 @@ test('a re-elected leader does not reuse heartbeat round numbers (thesis §6.4)'
 });
 
 test('the leader of a two-node cluster needs the other node to confirm a read (thesis §6.4)', () => {
-  const { network, leader, served } = reading(2);
+  const { network, leader, served } = makeReadFixture(2);
   network.step(leader.id, read(1));
   expect(served).toEqual([]);
   network.settle();
@@ -181,7 +181,7 @@ test('mayServeRead allows a read only once its read index is applied (thesis §6
 });
 
 /** Returns the single ReadIndex request in a follower's Ready. */
-function asked({ messages }: Ready): ReadIndexRequest {
+function readIndexRequest({ messages }: Ready): ReadIndexRequest {
   const questions = messages.flatMap(({ message }) =>
     message.type === 'read-index' ? [message] : [],
   );
@@ -195,7 +195,7 @@ function readIndex(at: number, ask: number, index: number | undefined): Message 
 }
 
 test('a follower sends one ReadIndex request for all reads of a step (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const ready = network.step(follower, read(1), read(2), read(3));
   expect(ready.messages.map(({ to }) => to)).toEqual([leader.id]);
@@ -206,28 +206,30 @@ test('a follower sends one ReadIndex request for all reads of a step (thesis §6
 });
 
 test('the leader confirms a ReadIndex request with a heartbeat round that starts after it (thesis §6.4)', () => {
-  const { network, leader, followers } = reading(5);
-  const [asker = leader.id, first = leader.id, second = leader.id] = followers;
+  const { network, leader, followers } = makeReadFixture(5);
+  const [requester = leader.id, first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
   const before = leader.ready.commitIndex;
-  const { ask } = asked(network.step(asker, read(1)));
+  const { ask } = readIndexRequest(network.step(requester, read(1)));
   const round = roundOf(
-    network.step(leader.id, from(asker, { type: 'read-index', term: at, ask, lease: false })),
+    network.step(leader.id, from(requester, { type: 'read-index', term: at, ask, lease: false })),
   );
   network.step(leader.id, from(first, acknowledge(at, before, round - 1)));
   expect(network.step(leader.id, from(first, acknowledge(at, before, round))).messages).toEqual([]);
   const { messages, reads } = network.step(leader.id, from(second, acknowledge(at, before, round)));
-  expect(messages).toEqual([{ to: asker, message: readIndex(at, ask, before) }]);
+  expect(messages).toEqual([{ to: requester, message: readIndex(at, ask, before) }]);
   expect(reads, 'the read is not served on the leader').toEqual([]);
 });
 
 test('reads that arrive while a ReadIndex request is in flight share the next request (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
-  const first = asked(network.step(follower, read(1)));
+  const first = readIndexRequest(network.step(follower, read(1)));
   expect(network.step(follower, read(2), read(3)).messages).toEqual([]);
-  const second = asked(network.step(follower, from(leader.id, readIndex(at, first.ask, 1))));
+  const second = readIndexRequest(
+    network.step(follower, from(leader.id, readIndex(at, first.ask, 1))),
+  );
   expect(second.ask).toBeGreaterThan(first.ask);
   expect(served.map(({ id }) => id)).toEqual([1]);
   network.step(follower, from(leader.id, readIndex(at, first.ask, 1)));
@@ -237,20 +239,20 @@ test('reads that arrive while a ReadIndex request is in flight share the next re
 });
 
 test('a lost ReadIndex request is followed by a new one, whose response resolves both (thesis §6.4)', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
-  const lost = asked(network.step(follower, read(1)));
+  const lost = readIndexRequest(network.step(follower, read(1)));
   expect(network.node(follower).ready.deadlineNs).toBe(network.nowNs + HEARTBEAT_NS);
   network.nowNs += HEARTBEAT_NS;
-  const again = asked(network.step(follower, { type: 'tick' }, read(2)));
+  const again = readIndexRequest(network.step(follower, { type: 'tick' }, read(2)));
   expect(again.ask).toBeGreaterThan(lost.ask);
   network.step(follower, from(leader.id, readIndex(at, again.ask, 1)));
   expect(served.map(({ id }) => id)).toEqual([1, 2]);
 });
 
 test('a ReadIndex response advances the commit index of the follower', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, command(7));
   network.settle(({ to, message }) => to !== follower || message.type === 'append-entries');
@@ -266,21 +268,21 @@ test('a ReadIndex response advances the commit index of the follower', () => {
 });
 
 test('a ReadIndex response does not commit entries that the follower lacks (§5.3)', () => {
-  const { network, leader, followers } = reading(3);
+  const { network, leader, followers } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
   const { lastIndex } = network.node(follower).ready;
-  const { ask } = asked(network.step(follower, read(1)));
+  const { ask } = readIndexRequest(network.step(follower, read(1)));
   const ready = network.step(follower, from(leader.id, readIndex(at, ask, lastIndex + 5)));
   expect(ready.commitIndex).toBe(lastIndex);
   expect(ready.reads).toEqual([{ id: 1, readIndex: lastIndex + 5 }]);
 });
 
 test('a follower rejects reads when it has no leader or loses the leader', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
-  const { ask } = asked(network.step(follower, read(1)));
+  const { ask } = readIndexRequest(network.step(follower, read(1)));
   const later = network.step(follower, read(2), from('n9', requestVote(at + 1, 9, 9)));
   expect(later.refusedReads, 'the vote request is rejected while the leader is in contact').toEqual(
     [],
@@ -294,7 +296,7 @@ test('a follower rejects reads when it has no leader or loses the leader', () =>
 });
 
 test('a non-leader rejects a ReadIndex request and returns its current term (§5.1)', () => {
-  const { network, leader, followers } = reading(3);
+  const { network, leader, followers } = makeReadFixture(3);
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
   const question = (of: number): Message => {
@@ -310,35 +312,35 @@ test('a non-leader rejects a ReadIndex request and returns its current term (§5
 });
 
 test('a deposed leader rejects the pending ReadIndex requests of its followers (thesis §6.4)', () => {
-  const { network, leader, followers } = reading(5);
-  const [asker = leader.id, other = leader.id] = followers;
+  const { network, leader, followers } = makeReadFixture(5);
+  const [requester = leader.id, other = leader.id] = followers;
   const at = leader.ready.term;
   network.step(
     leader.id,
-    from(asker, { type: 'read-index', term: term(at), ask: 5, lease: false }),
+    from(requester, { type: 'read-index', term: term(at), ask: 5, lease: false }),
   );
   const { messages } = network.step(leader.id, from(other, append(at + 1, [1, 1], {})));
-  expect(messages).toContainEqual({ to: asker, message: readIndex(at + 1, 5, undefined) });
+  expect(messages).toContainEqual({ to: requester, message: readIndex(at + 1, 5, undefined) });
 });
 
 test('a restarted node ignores a ReadIndex response to its previous incarnation', () => {
-  const { network, leader, followers, served } = reading(3);
+  const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
-  const earlier = asked(network.step(follower, read(1)));
+  const earlier = readIndexRequest(network.step(follower, read(1)));
   network.sync(follower);
   network.crash(follower);
   network.nowNs += 1;
   network.restart(follower);
   network.step(follower, from(leader.id, append(at, [1, at], {})));
-  const { ask } = asked(network.step(follower, read(2)));
+  const { ask } = readIndexRequest(network.step(follower, read(2)));
   expect(ask).not.toBe(earlier.ask);
   network.step(follower, from(leader.id, readIndex(at, earlier.ask, 1)));
   expect(served).toEqual([]);
 });
 
 test('a follower rejects a read whose ReadIndex request is unanswered for an election timeout', () => {
-  const { network, leader, followers } = reading(3);
+  const { network, leader, followers } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(follower, read(1));
   const refused: number[] = [];
@@ -354,7 +356,10 @@ const leaseRead = (id: number): Input => ({ type: 'read', id, lease: true });
 const ids = (reads: Ready['reads']): number[] => reads.map(({ id }) => id);
 
 /** Returns a cluster whose leader has acquired a lease through one confirmed read. */
-function leased(size = 3, elections: { leaseDriftPpm?: number; checkQuorum?: boolean } = {}) {
+function makeLeaseFixture(
+  size = 3,
+  elections: { leaseDriftPpm?: number; checkQuorum?: boolean } = {},
+) {
   const served: Ready['reads'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void served.push(...ready.reads);
   const network = new TestNetwork({ size, seed: 1, onReady, elections });
@@ -369,7 +374,7 @@ function leased(size = 3, elections: { leaseDriftPpm?: number; checkQuorum?: boo
 }
 
 test('a lease read is served immediately and carries the expiry time of the lease (thesis §6.4.1)', () => {
-  const { network, leader, openedNs, served } = leased();
+  const { network, leader, openedNs, served } = makeLeaseFixture();
   expect(served[0], 'the first read found no lease').not.toHaveProperty('leaseEndNs');
   const { reads, messages, commitIndex } = network.step(leader.id, leaseRead(2));
   const leaseEndNs = openedNs + ELECTION_NS.minNs;
@@ -378,7 +383,7 @@ test('a lease read is served immediately and carries the expiry time of the leas
 });
 
 test('a lease starts when the heartbeat round is sent, not when it is acknowledged (thesis §6.4.1)', () => {
-  const { network, leader, openedNs } = leased();
+  const { network, leader, openedNs } = makeLeaseFixture();
   network.nowNs = openedNs + ELECTION_NS.minNs / 2;
   network.step(leader.id, read(2));
   network.deliverAll();
@@ -403,13 +408,13 @@ test('a lease is shortened by the worst-case drift of a slow leader clock and fa
     expect(slowest, `${ppm} ppm`).toBeLessThanOrEqual(patience);
     expect(slowest).toBeGreaterThan(patience - 10);
   }
-  const { network, leader, openedNs } = leased(3, { leaseDriftPpm: 100_000 });
+  const { network, leader, openedNs } = makeLeaseFixture(3, { leaseDriftPpm: 100_000 });
   const { reads } = network.step(leader.id, leaseRead(2));
   expect(reads[0]?.leaseEndNs).toBe(openedNs + Math.floor((ELECTION_NS.minNs * 0.9) / 1.1));
 });
 
 test('a read after the lease has expired uses a heartbeat round, which renews the lease (thesis §6.4.1)', () => {
-  const { network, leader, openedNs, served } = leased();
+  const { network, leader, openedNs, served } = makeLeaseFixture();
   network.nowNs = openedNs + ELECTION_NS.minNs - 1;
   expect(ids(network.step(leader.id, leaseRead(2)).reads)).toEqual([2]);
   // The followers stay in contact, but acknowledge only older rounds.
@@ -417,7 +422,7 @@ test('a read after the lease has expired uses a heartbeat round, which renews th
     if (peer === leader.id) continue;
     network.step(leader.id, from(peer, acknowledge(leader.ready.term, 1, 0)));
   }
-  network.flights = [];
+  network.inFlight = [];
   network.nowNs += 1;
   const lapsed = network.step(leader.id, leaseRead(3));
   expect(lapsed).toMatchObject({ role: 'leader', reads: [] });
@@ -427,7 +432,7 @@ test('a read after the lease has expired uses a heartbeat round, which renews th
 });
 
 test('heartbeats renew a lease that is in use, and an unused lease expires (thesis §6.4.1)', () => {
-  const { network, leader, openedNs } = leased();
+  const { network, leader, openedNs } = makeLeaseFixture();
   const endAfter = (ns: number, isUsed: boolean): number => {
     let endNs = 0;
     for (let passed = 0; passed < ns; passed += HEARTBEAT_NS) {
@@ -464,19 +469,19 @@ test('a new leader serves no lease read before an entry of its term is committed
 });
 
 test('without CheckQuorum a lease read falls back to a heartbeat round (thesis §6.4.1)', () => {
-  const { network, leader, served } = leased(3, { checkQuorum: false });
+  const { network, leader, served } = makeLeaseFixture(3, { checkQuorum: false });
   expect(network.step(leader.id, leaseRead(2)).reads).toEqual([]);
   network.settle();
   expect(ids(served)).toEqual([1, 2]);
 });
 
 test('the leader confirms a lease read of a follower without a heartbeat round (thesis §6.4.1)', () => {
-  const { network, leader, followers, served } = leased();
+  const { network, leader, followers, served } = makeLeaseFixture();
   const [follower = leader.id] = followers;
   const { messages } = network.step(follower, leaseRead(2));
   expect(messages).toMatchObject([{ to: leader.id, message: { type: 'read-index', lease: true } }]);
   network.deliverAll();
-  expect(network.flights.map(({ message }) => message)).toMatchObject([
+  expect(network.inFlight.map(({ message }) => message)).toMatchObject([
     { type: 'read-index-response', lease: true },
   ]);
   network.settle();
@@ -484,12 +489,12 @@ test('the leader confirms a lease read of a follower without a heartbeat round (
 });
 
 test('a leader gives up its lease when it starts a leadership transfer, even if the transfer fails (thesis §3.10)', () => {
-  const { network, leader, followers } = leased();
+  const { network, leader, followers } = makeLeaseFixture();
   const [target = leader.id] = followers;
   expect(
     network.step(leader.id, { type: 'transfer', id: 9, to: target }, leaseRead(2)).reads,
   ).toEqual([]);
-  network.flights = [];
+  network.inFlight = [];
   network.nowNs += ELECTION_NS.minNs / 2;
   network.step(leader.id, read(3));
   network.settle();
@@ -503,7 +508,7 @@ test('a leader gives up its lease when it starts a leadership transfer, even if 
 });
 
 test('a restarted voter rejects votes for as long as a lease may rely on it (thesis §6.4.1)', () => {
-  const { network, leader, followers } = leased();
+  const { network, leader, followers } = makeLeaseFixture();
   const [voter = leader.id, candidate = leader.id] = followers;
   network.sync(voter);
   network.crash(voter);

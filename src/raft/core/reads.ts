@@ -1,10 +1,10 @@
 import { defined } from '../../lib/assert.ts';
-import { keepLease, openRound, ownLeaseEndNs } from './lease.ts';
+import { renewLease, openRound, ownLeaseEndNs } from './lease.ts';
 import {
-  configurationOf,
+  currentConfiguration,
   type CoreState,
-  type ReadAsk,
-  refuseAsked,
+  type PendingReadIndexRequest,
+  refuseReadsById,
   refuseRead,
   send,
   type WaitingRead,
@@ -38,7 +38,7 @@ export function onReadIndex(
 }
 
 /** Serves waiting reads by lease or starts a round for them, once the commit index is updated. */
-export function takeReads(state: CoreState): void {
+export function processWaitingReads(state: CoreState): void {
   if (state.waitingReads.length > 0) {
     const mayConfirm = state.rules.mayOpenReadRound({
       currentTerm: state.hard.term,
@@ -49,7 +49,7 @@ export function takeReads(state: CoreState): void {
       openReadRound(state);
     }
   }
-  keepLease(state);
+  renewLease(state);
 }
 
 /**
@@ -92,7 +92,7 @@ export function confirmReads(state: CoreState): void {
   while (state.rounds.length > 0) {
     const oldest = defined(state.rounds[0], 'the list of rounds must not be empty');
     const isConfirmed = state.rules.isReadConfirmed({
-      configuration: configurationOf(state),
+      configuration: currentConfiguration(state),
       round: oldest.round,
       acknowledgedRound: (voter) =>
         voter === state.config.id
@@ -123,54 +123,55 @@ function confirm(
  * Sends one ReadIndex request for all waiting reads at the end of a follower step. Reads that
  * arrive while a request is in flight share the next one.
  */
-export function askForReadIndex(state: CoreState): void {
-  if (state.waitingReads.length === 0 && state.asks.length === 0) return;
-  giveUpAsking(state);
+export function requestReadIndex(state: CoreState): void {
+  if (state.waitingReads.length === 0 && state.readIndexRequests.length === 0) return;
+  expireReadIndexRequests(state);
   const { leader, waitingReads } = state;
   if (leader === undefined) return;
   for (const isLease of [false, true]) {
-    const last = state.asks.findLast((ask) => ask.isLease === isLease);
-    const isOnTheWay = last !== undefined && state.nowNs < againNs(state, last);
+    const last = state.readIndexRequests.findLast((ask) => ask.isLease === isLease);
+    const isInFlight = last !== undefined && state.nowNs < retryDeadlineNs(state, last);
     const waiting = waitingReads.filter((read) => read.isLease === isLease);
-    if (isOnTheWay || (waiting.length === 0 && last === undefined)) continue;
+    if (isInFlight || (waiting.length === 0 && last === undefined)) continue;
     state.waitingReads = state.waitingReads.filter((read) => read.isLease !== isLease);
-    askLeader(state, leader, { isLease, ids: waiting.map(({ id }) => id) });
+    sendReadIndexRequest(state, leader, { isLease, ids: waiting.map(({ id }) => id) });
   }
 }
 
 /** A request id is never resent. The response to a later request also resolves the earlier ones. */
-function askLeader(
+function sendReadIndexRequest(
   state: CoreState,
   leader: NodeId,
   { isLease, ids }: { readonly isLease: boolean; readonly ids: readonly RequestId[] },
 ): void {
   const { term } = state.hard;
-  state.lastAsk += 1;
-  const ask = state.lastAsk;
-  state.asks.push({ ask, isLease, sentNs: state.nowNs, ids });
+  state.lastReadRequestId += 1;
+  const ask = state.lastReadRequestId;
+  state.readIndexRequests.push({ ask, isLease, sentNs: state.nowNs, ids });
   send(state, leader, { type: 'read-index', term, ask, lease: isLease });
 }
 
 /** Rejects the reads whose ReadIndex request has been unanswered for an election timeout. */
-function giveUpAsking(state: CoreState): void {
-  const { asks, nowNs, config } = state;
-  const isOver = ({ sentNs }: ReadAsk): boolean => nowNs - sentNs >= config.electionTimeout.minNs;
-  if (!asks.some(isOver)) return;
-  state.asks = asks.filter((ask) => !isOver(ask));
-  for (const { ids } of asks.filter(isOver)) refuseAsked(state, ids);
+function expireReadIndexRequests(state: CoreState): void {
+  const { readIndexRequests, nowNs, config } = state;
+  const isExpired = ({ sentNs }: PendingReadIndexRequest): boolean =>
+    nowNs - sentNs >= config.electionTimeout.minNs;
+  if (!readIndexRequests.some(isExpired)) return;
+  state.readIndexRequests = readIndexRequests.filter((ask) => !isExpired(ask));
+  for (const { ids } of readIndexRequests.filter(isExpired)) refuseReadsById(state, ids);
 }
 
 /** Returns the time at which to retry a ReadIndex request, or Infinity if none is pending. */
-export function askReadIndexAgainNs(state: CoreState): number {
+export function readIndexRetryDeadlineNs(state: CoreState): number {
   let earliest = Infinity;
   for (const isLease of [false, true]) {
-    const last = state.asks.findLast((ask) => ask.isLease === isLease);
-    if (last !== undefined) earliest = Math.min(earliest, againNs(state, last));
+    const last = state.readIndexRequests.findLast((ask) => ask.isLease === isLease);
+    if (last !== undefined) earliest = Math.min(earliest, retryDeadlineNs(state, last));
   }
   return earliest;
 }
 
-function againNs(state: CoreState, { sentNs }: ReadAsk): number {
+function retryDeadlineNs(state: CoreState, { sentNs }: PendingReadIndexRequest): number {
   return sentNs + state.config.heartbeatIntervalNs;
 }
 
@@ -184,12 +185,13 @@ export function onReadIndexResponse(
   from: NodeId,
   { ask, readIndex }: ReadIndexResponse,
 ): void {
-  const asked = state.asks.find((one) => one.ask === ask);
-  if (asked === undefined || state.leader !== from) return;
-  const isAnswered = (one: ReadAsk): boolean => one.isLease === asked.isLease && one.ask <= ask;
-  const ids = state.asks.filter(isAnswered).flatMap((one) => one.ids);
-  state.asks = state.asks.filter((one) => !isAnswered(one));
-  if (readIndex === undefined) return refuseAsked(state, ids);
+  const request = state.readIndexRequests.find((one) => one.ask === ask);
+  if (request === undefined || state.leader !== from) return;
+  const isAnswered = (one: PendingReadIndexRequest): boolean =>
+    one.isLease === request.isLease && one.ask <= ask;
+  const ids = state.readIndexRequests.filter(isAnswered).flatMap((one) => one.ids);
+  state.readIndexRequests = state.readIndexRequests.filter((one) => !isAnswered(one));
+  if (readIndex === undefined) return refuseReadsById(state, ids);
   // The read index is a commit index of the leader, so reads need not wait for the next append.
   state.commitIndex = state.rules.followerCommitIndex({
     commitIndex: state.commitIndex,

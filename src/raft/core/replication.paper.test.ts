@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { acknowledge, append, command, from } from './testing/messages.ts';
-import { type Flight, HEARTBEAT_NS, logOf, TestNetwork, type TestNode } from './testing/network.ts';
+import {
+  type InFlightMessage,
+  HEARTBEAT_NS,
+  logOf,
+  TestNetwork,
+  type TestNode,
+} from './testing/network.ts';
 import { type Input, logIndex, type NodeId, term } from './types.ts';
 
 function others(network: TestNetwork, leader: TestNode): NodeId[] {
@@ -36,11 +42,11 @@ test('a duplicate AppendEntries writes nothing and gets the same response (§5.5
   );
   network.step('n1', message);
   network.sync('n1');
-  expect(network.flights).toHaveLength(1);
+  expect(network.inFlight).toHaveLength(1);
   const again = network.step('n1', message);
   expect(again).toMatchObject({ entries: [], hardState: undefined, committed: [] });
   expect(again.messages.map((envelope) => envelope.message)).toEqual(
-    network.flights.slice(0, 1).map((flight) => flight.message),
+    network.inFlight.slice(0, 1).map((flight) => flight.message),
   );
 });
 
@@ -64,7 +70,7 @@ test('entries that are overwritten within the same step are not written to disk 
   expect(ready.entries.map((entry) => [entry.index, entry.term])).toEqual([[3, 3]]);
   network.sync('n1');
   expect(network.node('n1').disk.entries.map((entry) => entry.term)).toEqual([1, 1, 3]);
-  expect(network.flights.at(-1)?.message).toMatchObject({ term: 3, result: { matchIndex: 3 } });
+  expect(network.inFlight.at(-1)?.message).toMatchObject({ term: 3, result: { matchIndex: 3 } });
 });
 
 test('a leader retries until every follower has every entry, also after it is committed (§5.3, §5.5)', () => {
@@ -75,7 +81,8 @@ test('a leader retries until every follower has every entry, also after it is co
   network.crash(crashed);
   network.step(leader.id, command(1), command(2));
   const random = makeRandom('loss');
-  const oneOfThree = ({ to }: Flight): boolean => to === leader.id || random.float() < 0.33;
+  const oneOfThree = ({ to }: InFlightMessage): boolean =>
+    to === leader.id || random.float() < 0.33;
   network.runUntil(() => leader.applied.length === 3, oneOfThree);
   network.restart(crashed);
   network.runUntil(
@@ -128,8 +135,8 @@ test('a restarted node acknowledges only the entries that survived on disk (§5.
   expect(lost.messages).toMatchObject([
     { message: { result: { success: false, prevIndex: 2, hint: { index: 1, term: 1 } } } },
   ]);
-  const kept = network.step('n1', from('n2', append(1, [1, 1], {})));
-  expect(kept.messages).toMatchObject([{ message: { result: { matchIndex: 1 } } }]);
+  const survived = network.step('n1', from('n2', append(1, [1, 1], {})));
+  expect(survived.messages).toMatchObject([{ message: { result: { matchIndex: 1 } } }]);
 });
 
 test('acknowledgements of an older term commit nothing (§5.1, §5.3)', () => {
@@ -184,13 +191,13 @@ test('a stale rejection does not undo later acknowledgements (§5.3, §5.5)', ()
   const [peer = leader.id, other = leader.id] = others(network, leader);
   network.crash(other);
   network.step(leader.id, command(1));
-  const first = network.flights;
-  network.flights = [];
+  const first = network.inFlight;
+  network.inFlight = [];
   network.step(leader.id, command(2));
   network.deliverAll();
-  const refusals = network.flights;
+  const refusals = network.inFlight;
   expect(refusals).toMatchObject([{ from: peer, message: { result: { success: false } } }]);
-  network.flights = [...first];
+  network.inFlight = [...first];
   network.settle();
   network.advance(HEARTBEAT_NS);
   network.settle();
@@ -226,9 +233,9 @@ test('entries queued behind a lost append are sent after the next heartbeat (RFC
   const leader = network.elect();
   network.settle();
   network.step(leader.id, command(1));
-  network.flights = [];
+  network.inFlight = [];
   network.step(leader.id, command(2));
-  expect(network.flights, 'the entry waits for the in-flight append').toEqual([]);
+  expect(network.inFlight, 'the entry waits for the in-flight append').toEqual([]);
   network.runUntil(() => leader.applied.length === 3);
 });
 

@@ -4,7 +4,7 @@ import {
   acknowledgedIndex,
   followerCommitIndex,
   hidesOutcome,
-  furthestTerm,
+  maxAcceptedTerm,
   holdsLease,
   isReadConfirmed,
   isSnapshotDue,
@@ -18,13 +18,13 @@ import {
   mayGrantPreVote,
   mayGrantVote,
   mayServeRead,
-  mayStand,
+  mayCampaign,
   mustInstall,
   mustLeave,
   mustStepDown,
   needsSnapshot,
   newcomerMayElect,
-  refusesDisturbance,
+  rejectsDisruptiveVote,
 } from './rules.ts';
 import { logIndex, type LogPosition, nodeId, type NodeId, term } from './types.ts';
 
@@ -55,11 +55,11 @@ test('a node votes for one candidate per term, and only in its current term (§5
 });
 
 test('a pre-vote is granted only for a future term (thesis §9.6)', () => {
-  const granted = [2, 3, 4].map((asked) =>
+  const granted = [2, 3, 4].map((candidateTerm) =>
     mayGrantPreVote({
       ownTerm: term(3),
       ownLog: at(5, 2),
-      candidateTerm: term(asked),
+      candidateTerm: term(candidateTerm),
       candidateLog: at(5, 2),
     }),
   );
@@ -70,7 +70,7 @@ test('vote rejection ends and a leader steps down exactly at the minimum electio
   const times = [99, 100, 101];
   const refused = (isTransfer: boolean): boolean[] =>
     times.map((nowNs) =>
-      refusesDisturbance({ isTransfer, nowNs, leaderHeardNs: 0, electionTimeoutNsMin: 100 }),
+      rejectsDisruptiveVote({ isTransfer, nowNs, leaderHeardNs: 0, electionTimeoutNsMin: 100 }),
     );
   expect(refused(false)).toEqual([true, false, false]);
   expect(refused(true), 'a leadership transfer is exempt').toEqual([false, false, false]);
@@ -149,17 +149,17 @@ test('a membership change requires a committed configuration and a committed ent
 });
 
 test('joint consensus ends, and a removed node stops leading and campaigning, once the entry commits (§6)', () => {
-  const places = [4, 5, 6].map((index) => ({
+  const indexes = [4, 5, 6].map((index) => ({
     configurationIndex: logIndex(index),
     commitIndex: logIndex(5),
   }));
-  expect(places.map(mayEndJoint)).toEqual([true, true, false]);
+  expect(indexes.map(mayEndJoint)).toEqual([true, true, false]);
   const leaves = (isVoter: boolean): boolean[] =>
-    places.map((place) => mustLeave({ ...place, isVoter }));
+    indexes.map((position) => mustLeave({ ...position, isVoter }));
   expect(leaves(false)).toEqual([true, true, false]);
   expect(leaves(true)).toEqual([false, false, false]);
   const stands = (isVoter: boolean, wasVoter: boolean): boolean[] =>
-    places.map((place) => mayStand({ ...place, isVoter, wasVoter }));
+    indexes.map((position) => mayCampaign({ ...position, isVoter, wasVoter }));
   expect(stands(true, false)).toEqual([true, true, true]);
   expect(
     stands(false, true),
@@ -214,12 +214,12 @@ test('a leader that is no longer a voter accepts no commands (§6)', () => {
 
 test('a snapshot lists members in sorted order, whatever the configured order (§7)', () => {
   const addresses = new Map([[n1, 'a:1']]);
-  const told = [
+  const sorted = [
     [n1, n2, n3],
     [n3, n1, n2],
   ].map((voters) => membersInSnapshot(makeConfiguration(voters, { addresses })));
-  expect(told.map(({ voters }) => voters.join())).toEqual(['n1,n2,n3', 'n1,n2,n3']);
-  expect(told[0]?.addresses).toEqual(addresses);
+  expect(sorted.map(({ voters }) => voters.join())).toEqual(['n1,n2,n3', 'n1,n2,n3']);
+  expect(sorted[0]?.addresses).toEqual(addresses);
 });
 
 test('a node that started empty votes only for a candidate with every entry that it may have lost (§5.4)', () => {
@@ -234,9 +234,9 @@ test('a node that started empty votes only for a candidate with every entry that
 
 test('one message can advance the term by a century of elections, but no further (§5.1)', () => {
   const century = 100 * 365 * 24 * 3600;
-  expect(furthestTerm(term(7))).toBeGreaterThan(10 * century);
+  expect(maxAcceptedTerm(term(7))).toBeGreaterThan(10 * century);
   expect(
-    furthestTerm(term(7)),
+    maxAcceptedTerm(term(7)),
     'a thousand such messages do not exhaust the term range',
   ).toBeLessThan(2 ** 52 / 1000);
 });

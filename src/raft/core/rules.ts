@@ -5,7 +5,7 @@ import {
   isMajority,
   quorumIndex,
 } from './configuration.ts';
-import type { Configurations } from './configurations.ts';
+import type { ConfigurationHistory } from './configurations.ts';
 import type { HardState, LogIndex, LogPosition, NodeId, Term } from './types.ts';
 
 /**
@@ -17,7 +17,7 @@ export interface Rules {
   readonly mayGrantVote: typeof mayGrantVote;
   readonly mayGrantPreVote: typeof mayGrantPreVote;
   readonly isElected: typeof isElected;
-  readonly refusesDisturbance: typeof refusesDisturbance;
+  readonly rejectsDisruptiveVote: typeof rejectsDisruptiveVote;
   readonly logMatches: typeof logMatches;
   readonly mustTruncate: typeof mustTruncate;
   readonly acknowledgedIndex: typeof acknowledgedIndex;
@@ -32,14 +32,14 @@ export interface Rules {
   readonly mustStepDown: typeof mustStepDown;
   readonly configurationInForce: typeof configurationInForce;
   readonly mayBeginChange: typeof mayBeginChange;
-  readonly canDecide: typeof canDecide;
+  readonly newVotersRespond: typeof newVotersRespond;
   readonly mayEndJoint: typeof mayEndJoint;
   readonly mustLeave: typeof mustLeave;
   readonly mayAppendCommands: typeof mayAppendCommands;
   readonly mustInstall: typeof mustInstall;
-  readonly keepsEntriesBehind: typeof keepsEntriesBehind;
+  readonly keepsLogSuffix: typeof keepsLogSuffix;
   readonly installedConfiguration: typeof installedConfiguration;
-  readonly mayStand: typeof mayStand;
+  readonly mayCampaign: typeof mayCampaign;
   readonly hidesOutcome: typeof hidesOutcome;
   readonly membersInSnapshot: typeof membersInSnapshot;
   readonly needsSnapshot: typeof needsSnapshot;
@@ -47,7 +47,7 @@ export interface Rules {
   readonly isSnapshotDue: typeof isSnapshotDue;
   readonly isOwnDirectory: typeof isOwnDirectory;
   readonly newcomerMayElect: typeof newcomerMayElect;
-  readonly furthestTerm: typeof furthestTerm;
+  readonly maxAcceptedTerm: typeof maxAcceptedTerm;
 }
 
 /** A restarted node keeps its term and vote, or it could vote twice in a term (§5.2, Figure 2). */
@@ -66,28 +66,28 @@ export function isUpToDate(a: LogPosition, b: LogPosition): boolean {
  *
  * @param own - the hard state after it has advanced to the candidate's term
  */
-export function mayGrantVote(question: {
+export function mayGrantVote(request: {
   readonly own: HardState;
   readonly ownLog: LogPosition;
   readonly candidate: NodeId;
   readonly candidateTerm: Term;
   readonly candidateLog: LogPosition;
 }): boolean {
-  const { own, candidate } = question;
-  if (question.candidateTerm !== own.term) return false;
+  const { own, candidate } = request;
+  if (request.candidateTerm !== own.term) return false;
   if (own.votedFor !== undefined && own.votedFor !== candidate) return false;
-  return isUpToDate(question.candidateLog, question.ownLog);
+  return isUpToDate(request.candidateLog, request.ownLog);
 }
 
 /** Whether this node would vote for the candidate in the proposed term (thesis §9.6). */
-export function mayGrantPreVote(question: {
+export function mayGrantPreVote(request: {
   readonly ownTerm: Term;
   readonly ownLog: LogPosition;
   readonly candidateTerm: Term;
   readonly candidateLog: LogPosition;
 }): boolean {
   return (
-    question.candidateTerm > question.ownTerm && isUpToDate(question.candidateLog, question.ownLog)
+    request.candidateTerm > request.ownTerm && isUpToDate(request.candidateLog, request.ownLog)
   );
 }
 
@@ -104,7 +104,7 @@ export function isElected(election: {
  * its last leader contact. A partitioned node therefore cannot depose a working leader (§6).
  * Leadership transfers are exempt (thesis §3.10).
  */
-export function refusesDisturbance(state: {
+export function rejectsDisruptiveVote(state: {
   readonly isTransfer: boolean;
   readonly nowNs: number;
   readonly leaderHeardNs: number;
@@ -239,7 +239,7 @@ export function mustStepDown(state: {
 
 /** A node uses the latest configuration in its log, committed or not (§6). */
 export function configurationInForce(
-  configurations: Pick<Configurations, 'current' | 'at'>,
+  configurations: Pick<ConfigurationHistory, 'current' | 'at'>,
   _commitIndex: LogIndex,
 ): Configuration {
   return configurations.current;
@@ -266,7 +266,7 @@ export function mayBeginChange(state: {
  * A membership change starts only if a majority of the new voters responds. Once C_old,new is in
  * the log, nothing can commit without them, not even a rollback (etcd: strict-reconfig-check).
  */
-export function canDecide(state: {
+export function newVotersRespond(state: {
   readonly voters: readonly NodeId[];
   readonly answers: (voter: NodeId) => boolean;
 }): boolean {
@@ -317,7 +317,7 @@ export function mustInstall(state: {
  * If the log contains the snapshot's last entry, later entries are retained, since they may have
  * been acknowledged. Otherwise the whole log is discarded (§7).
  */
-export function keepsEntriesBehind(state: {
+export function keepsLogSuffix(state: {
   readonly last: LogPosition;
   readonly ownTermAtLast: Term | undefined;
 }): boolean {
@@ -351,7 +351,7 @@ export function isSnapshotDue(state: {
  * may have the only up-to-date log, in which case no other node could be elected. It does not count
  * its own vote (thesis §4.2.2).
  */
-export function mayStand(state: {
+export function mayCampaign(state: {
   readonly isVoter: boolean;
   /** Whether the node was a voter in the previous configuration. */
   readonly wasVoter: boolean;
@@ -453,7 +453,7 @@ const TERM_STEP_MAX = 2 ** 35;
  * Returns the highest term to which one message may advance this node. Without a limit, a single
  * corrupt message could exhaust the term range. Raft (§5.1) trusts all terms.
  */
-export function furthestTerm(own: Term): number {
+export function maxAcceptedTerm(own: Term): number {
   return own + TERM_STEP_MAX;
 }
 
@@ -463,7 +463,7 @@ export const PAPER_RULES: Rules = {
   mayGrantVote,
   mayGrantPreVote,
   isElected,
-  refusesDisturbance,
+  rejectsDisruptiveVote,
   logMatches,
   mustTruncate,
   acknowledgedIndex,
@@ -478,14 +478,14 @@ export const PAPER_RULES: Rules = {
   mustStepDown,
   configurationInForce,
   mayBeginChange,
-  canDecide,
+  newVotersRespond,
   mayEndJoint,
   mustLeave,
   mayAppendCommands,
   mustInstall,
-  keepsEntriesBehind,
+  keepsLogSuffix,
   installedConfiguration,
-  mayStand,
+  mayCampaign,
   hidesOutcome,
   membersInSnapshot,
   needsSnapshot,
@@ -493,5 +493,5 @@ export const PAPER_RULES: Rules = {
   isSnapshotDue,
   isOwnDirectory,
   newcomerMayElect,
-  furthestTerm,
+  maxAcceptedTerm,
 };

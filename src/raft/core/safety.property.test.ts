@@ -4,7 +4,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type Defect, DEFECTS } from '../defects/index.ts';
 import { LOG_START } from './log.ts';
 import { isUpToDate, PAPER_RULES, type Rules } from './rules.ts';
-import { type Flight, TestNetwork, type TestNode } from './testing/network.ts';
+import { type InFlightMessage, TestNetwork, type TestNode } from './testing/network.ts';
 import {
   type Entry,
   type LogIndex,
@@ -18,7 +18,7 @@ import {
 const MS = 1_000_000;
 
 /** Checks the safety properties of Raft's Figure 3 while a random schedule runs. */
-class Witness {
+class InvariantChecker {
   readonly leaderOfTerm = new Map<Term, NodeId>();
   readonly committed = new Map<LogIndex, Entry>();
   /** The highest index that any node has applied, an upper bound for acknowledged writes. */
@@ -57,7 +57,7 @@ class Witness {
   }
 
   /** Checks that each node casts at most one vote per term (§5.2). */
-  onFlight({ from, to, message }: Flight): void {
+  onFlight({ from, to, message }: InFlightMessage): void {
     const isRequest = message.type === 'request-vote';
     const isVote = isRequest || (message.type === 'vote-response' && message.granted);
     if (!isVote || message.preVote) return;
@@ -117,9 +117,9 @@ function positionOf(last: Entry | undefined): LogPosition {
 }
 
 /** Runs a seeded schedule of message loss, duplication, reordering, slow disks and crashes. */
-function runSchedule(seed: number, rules: Rules, steps: number): Witness {
+function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecker {
   const random = makeRandom(`schedule/${seed}`);
-  const witness = new Witness();
+  const checker = new InvariantChecker();
   const network: TestNetwork = new TestNetwork({
     size: random.pick([1, 2, 3, 3, 3, 4, 5, 5]),
     seed,
@@ -131,7 +131,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
     },
     // With one entry per append, an entry of an older term can arrive without the leader's no-op.
     pipeline: { maxEntriesPerAppend: random.pick([1, 4]) },
-    onReady: (node, ready) => witness.onReady(node, ready, network),
+    onReady: (node, ready) => checker.onReady(node, ready, network),
   });
   const names = [...network.nodes.keys()];
   const crashRate = random.pick([0, 0.001, 0.004, 0.02]);
@@ -152,7 +152,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
     else if (dice < 0.25) {
       network.step(name, { type: 'propose', id: nextId++, data: Uint8Array.of(i & 255) });
     } else if (dice < 0.32) {
-      witness.readsFrom.set(nextId, witness.acknowledged);
+      checker.readsFrom.set(nextId, checker.acknowledged);
       network.step(name, { type: 'read', id: nextId++ });
     } else if (dice < 0.4) network.advance(random.integer(0, tickMs) * MS);
     else if (dice < 0.403) {
@@ -161,27 +161,27 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
     else if (dice < 0.409) {
       mute = new Set(names.filter(() => random.float() < 0.5));
     } else if (dice < 0.411) mute = new Set();
-    const index = random.float() < 0.7 ? 0 : random.integer(0, network.flights.length);
-    const flight = network.flights[index];
+    const index = random.float() < 0.7 ? 0 : random.integer(0, network.inFlight.length);
+    const flight = network.inFlight[index];
     if (flight === undefined) continue;
     const isCut = cut.has(flight.from) !== cut.has(flight.to);
     const isLong = flight.message.type === 'append-entries' && flight.message.entries.length > 0;
     if (isCut || (isLong && mute.has(flight.from)) || random.float() < lossRate) {
-      network.flights.splice(index, 1);
+      network.inFlight.splice(index, 1);
       continue;
     }
-    if (random.float() < 0.03) network.flights.push(flight);
-    witness.onFlight(flight);
+    if (random.float() < 0.03) network.inFlight.push(flight);
+    checker.onFlight(flight);
     network.deliver(flight);
   }
   if (rules === PAPER_RULES) expectProgress(network);
-  return witness;
+  return checker;
 }
 
 /** Heals all faults and expects every node to commit a new entry. */
 function expectProgress(network: TestNetwork): void {
   for (const node of network.nodes.values()) if (!node.isUp) network.restart(node.id);
-  network.flights = [];
+  network.inFlight = [];
   const leader = network.elect();
   network.step(leader.id, { type: 'propose', id: -1, data: Uint8Array.of(0) });
   const nodes = [...network.nodes.values()];
@@ -193,10 +193,10 @@ test('random schedules of loss, duplication, reordering and crashes preserve the
   const total = { elections: 0, committed: 0, served: 0 };
   for (let seed = 1; seed <= 150; seed++) {
     try {
-      const witness = runSchedule(seed, PAPER_RULES, 3000);
-      total.elections += witness.elections;
-      total.committed += witness.committed.size;
-      total.served += witness.served;
+      const checker = runSchedule(seed, PAPER_RULES, 3000);
+      total.elections += checker.elections;
+      total.committed += checker.committed.size;
+      total.served += checker.served;
     } catch (cause) {
       throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
     }
@@ -208,7 +208,7 @@ test('random schedules of loss, duplication, reordering and crashes preserve the
 });
 
 /** The defects that core-only schedules can expose. The simulator finds all defects. */
-const BY_MESSAGES = [
+const CORE_DEFECTS = [
   'vote-twice',
   'commit-old-term',
   'acknowledge-before-fsync',
@@ -218,7 +218,7 @@ const BY_MESSAGES = [
 ];
 
 const WRONG_RULES: readonly Pick<Defect, 'name' | 'rules'>[] = [
-  ...[...DEFECTS.values()].filter(({ name }) => BY_MESSAGES.includes(name)),
+  ...[...DEFECTS.values()].filter(({ name }) => CORE_DEFECTS.includes(name)),
   {
     name: 'voting for an outdated log (§5.4.1)',
     rules: {

@@ -1,4 +1,4 @@
-import { acknowledge, hearLeader } from './follower.ts';
+import { acknowledge, recordLeaderContact } from './follower.ts';
 import type { CoreState, Progress } from './state.ts';
 import {
   type Input,
@@ -13,7 +13,7 @@ import {
 export function onInstallSnapshot(state: CoreState, from: NodeId, chunk: InstallSnapshot): void {
   // Two leaders in one term are handled as in `onAppendEntries`.
   if (state.role === 'leader' && chunk.term === state.hard.term) return;
-  hearLeader(state, chunk.term, from);
+  recordLeaderContact(state, chunk.term, from);
   const { last } = chunk;
   if (!state.rules.mustInstall({ last, commitIndex: state.commitIndex })) {
     // The acknowledgement shows the leader that this node does not need the snapshot.
@@ -35,9 +35,9 @@ export function onSnapshotReceived(
 ): void {
   const { log, configurations, rules, commitIndex } = state;
   if (state.role === 'leader' || !rules.mustInstall({ last, commitIndex })) return;
-  if (rules.keepsEntriesBehind({ last, ownTermAtLast: log.termAt(last.index) })) {
+  if (rules.keepsLogSuffix({ last, ownTermAtLast: log.termAt(last.index) })) {
     log.compact(last.index);
-    configurations.compacted(log.base);
+    configurations.onCompacted(log.base);
   } else {
     log.reset(last);
     const own = configurations.current;
@@ -46,7 +46,7 @@ export function onSnapshotReceived(
     for (const write of state.writes) write.lastIndex = atMost(write.lastIndex, last.index);
   }
   state.commitIndex = last.index;
-  state.handedOut = last.index;
+  state.lastDeliveredIndex = last.index;
   if (last.index > state.verified) state.verified = last.index;
   state.owesAcknowledgement = true;
   state.out.logChange = 'replaced';
@@ -57,7 +57,7 @@ export function onSnapshotReceived(
 export function compactLog(state: CoreState, upTo: LogIndex): void {
   if (upTo <= state.log.base.index) return;
   state.log.compact(upTo);
-  state.configurations.compacted(state.log.base);
+  state.configurations.onCompacted(state.log.base);
   state.out.logChange ??= 'compacted';
 }
 

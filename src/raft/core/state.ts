@@ -1,7 +1,7 @@
 import type { CoreConfig } from './core-config.ts';
 import type { Random } from '../../lib/prng.ts';
 import { allVoters, type Configuration } from './configuration.ts';
-import type { Configurations } from './configurations.ts';
+import type { ConfigurationHistory } from './configurations.ts';
 import type { RaftLog } from './log.ts';
 import type { Rules } from './rules.ts';
 import {
@@ -18,12 +18,12 @@ import {
   type LogPosition,
   type Message,
   type NodeId,
-  type Rejected,
+  type RejectedMessage,
   type RequestId,
   type Role,
   type Term,
   term,
-  type TransferEnd,
+  type TransferOutcome,
 } from './types.ts';
 
 /** The leader's replication state for one follower (Figure 2). */
@@ -51,7 +51,7 @@ export interface Progress {
   heardNs: number;
   sentNs: number;
   /** The time at which the follower's removal was committed, if it was removed. */
-  leftNs: number | undefined;
+  removedNs: number | undefined;
 }
 
 /**
@@ -67,11 +67,11 @@ export interface PlannedChange {
   readonly deadlineNs: number;
   /** The current catch-up round, counted from 1. */
   round: number;
-  roundBeganNs: number;
+  roundStartNs: number;
   /** The catch-up round ends when all new members have this index. */
   targetIndex: LogIndex;
   /** The heartbeat round, started after catch-up, that a majority of C_new must acknowledge. */
-  asked: { readonly round: number; readonly openedNs: number } | undefined;
+  livenessCheck: { readonly round: number; readonly openedNs: number } | undefined;
 }
 
 /** A pending read from a local client or, if `from` is set, from a follower. */
@@ -89,7 +89,7 @@ export interface ReadRound {
 }
 
 /** A follower's pending ReadIndex request and the reads that wait for it. */
-export interface ReadAsk {
+export interface PendingReadIndexRequest {
   readonly ask: number;
   readonly isLease: boolean;
   readonly sentNs: number;
@@ -104,7 +104,7 @@ export interface Transfer {
   readonly term: Term;
   readonly deadlineNs: number;
   /** Whether the target has caught up and was sent TimeoutNow. */
-  isAsked: boolean;
+  timeoutNowSent: boolean;
 }
 
 /** The outputs that a step collects for its Ready. */
@@ -120,9 +120,9 @@ export interface Outbox {
   refused: RequestId[];
   reads: ConfirmedRead[];
   refusedReads: RequestId[];
-  transfers: TransferEnd[];
+  transfers: TransferOutcome[];
   changes: ChangeProgress[];
-  rejected: Rejected[];
+  rejected: RejectedMessage[];
 }
 
 /** The state of the Raft core. It changes only within a step. */
@@ -131,14 +131,14 @@ export interface CoreState {
   readonly rules: Rules;
   readonly random: Random;
   readonly log: RaftLog;
-  readonly configurations: Configurations;
+  readonly configurations: ConfigurationHistory;
   nowNs: number;
   hard: HardState;
   role: Role;
   leader: NodeId | undefined;
   commitIndex: LogIndex;
   /** The last index that was passed to the driver to be applied. */
-  handedOut: LogIndex;
+  lastDeliveredIndex: LogIndex;
   /** The last index that is durable on this node's disk. */
   durable: LogIndex;
   /** Writes in flight, oldest first. Truncating the log lowers their `lastIndex`. */
@@ -159,14 +159,14 @@ export interface CoreState {
   /** Candidate: the nodes that granted their vote. */
   votes: Set<NodeId>;
   /** Candidate: the time of the last vote requests. */
-  askedNs: number;
+  votesRequestedNs: number;
   /** Leader: the progress of every other member, and of recently removed members. */
   progress: Map<NodeId, Progress>;
   /** Leader: the configuration that `progress` reflects. */
-  followed: Configuration | undefined;
+  trackedConfiguration: Configuration | undefined;
   /** Leader: whether `progress` includes removed members. */
-  hasLeavers: boolean;
-  planned: PlannedChange | undefined;
+  hasRemovedMembers: boolean;
+  plannedChange: PlannedChange | undefined;
   /** Leader: no message is sent until this index is durable locally. */
   silentUntil: LogIndex;
   /** Leader: the latest time at which a quorum, including this node, was in contact. */
@@ -183,8 +183,8 @@ export interface CoreState {
   waitingReads: WaitingRead[];
   rounds: ReadRound[];
   /** Follower: pending ReadIndex requests, oldest first. */
-  asks: ReadAsk[];
-  lastAsk: number;
+  readIndexRequests: PendingReadIndexRequest[];
+  lastReadRequestId: number;
   transfer: Transfer | undefined;
   /** The last term in which this node sent TimeoutNow. */
   handedOverTerm: Term | undefined;
@@ -213,7 +213,7 @@ export function emptyOutbox(): Outbox {
 }
 
 /** Resets the outbox for the next step. Empty lists were never handed out, so they are reused. */
-export function renewOutbox(out: Outbox): void {
+export function resetOutbox(out: Outbox): void {
   out.hardStateChanged = false;
   if (out.entries.length > 0) out.entries = [];
   out.logChange = undefined;
@@ -234,29 +234,29 @@ export function renewOutbox(out: Outbox): void {
  * A shared empty list for Ready fields, so that the outbox can reuse its own. It is not frozen,
  * because V8 deoptimizes loops that occasionally see a frozen array.
  */
-export const NOTHING: readonly never[] = [];
+export const EMPTY_LIST: readonly never[] = [];
 
 export function handOut<T>(list: readonly T[]): readonly T[] {
-  return list.length === 0 ? NOTHING : list;
+  return list.length === 0 ? EMPTY_LIST : list;
 }
 
-export function configurationOf(state: CoreState): Configuration {
+export function currentConfiguration(state: CoreState): Configuration {
   return state.rules.configurationInForce(state.configurations, state.commitIndex);
 }
 
 export function otherVoters(state: CoreState): readonly NodeId[] {
-  return allVoters(configurationOf(state)).filter((voter) => voter !== state.config.id);
+  return allVoters(currentConfiguration(state)).filter((voter) => voter !== state.config.id);
 }
 
 /** All appends go through this function, so that configuration entries take effect immediately. */
 export function appendEntries(state: CoreState, entries: readonly Entry[]): void {
   state.log.append(entries);
-  state.configurations.appended(entries);
+  state.configurations.onAppended(entries);
   for (const entry of entries) state.out.entries.push(entry);
 }
 
 /** Appends a new entry to the leader's log (§5.3). */
-export function appendOwn(
+export function appendAsLeader(
   state: CoreState,
   what: { readonly kind: EntryKind; readonly data: Uint8Array; readonly client?: Entry['client'] },
 ): Entry {
@@ -274,7 +274,7 @@ export function appendOwn(
 /** All truncations go through this function, so that configuration entries are undone. */
 export function truncateLog(state: CoreState, from: LogIndex): void {
   state.log.truncate(from);
-  state.configurations.truncated(from);
+  state.configurations.onTruncated(from);
 }
 
 /** Queues a message that need not wait for fsync. */
@@ -321,11 +321,15 @@ export function becomeFollower(state: CoreState, at: Term, leader: NodeId | unde
   refuseReads(state);
   if (led) {
     state.progress = new Map();
-    state.followed = undefined;
+    state.trackedConfiguration = undefined;
     // SAFETY (§6): no entry has changed the voters yet, so the change can never take effect.
-    if (state.planned !== undefined) {
-      state.out.changes.push({ type: 'refused', id: state.planned.id, why: 'leadership-lost' });
-      state.planned = undefined;
+    if (state.plannedChange !== undefined) {
+      state.out.changes.push({
+        type: 'refused',
+        id: state.plannedChange.id,
+        why: 'leadership-lost',
+      });
+      state.plannedChange = undefined;
     }
     // A deposed leader waits a full election timeout before it campaigns.
     resetElectionTimer(state);
@@ -339,8 +343,8 @@ export function becomeFollower(state: CoreState, at: Term, leader: NodeId | unde
  *
  * @returns true if `heard` is still ahead, in which case the message must be dropped
  */
-export function isOutOfReach(state: CoreState, heard: Term): boolean {
-  const furthest = state.rules.furthestTerm(state.hard.term);
+export function limitTermJump(state: CoreState, heard: Term): boolean {
+  const furthest = state.rules.maxAcceptedTerm(state.hard.term);
   if (heard <= furthest) return false;
   becomeFollower(state, term(furthest), undefined);
   return true;
@@ -348,10 +352,10 @@ export function isOutOfReach(state: CoreState, heard: Term): boolean {
 
 /** Rejects all pending reads, because the leader that would confirm them is gone. */
 export function refuseReads(state: CoreState): void {
-  const { asks, rounds, waitingReads } = state;
-  if (asks.length > 0) {
-    for (const { ids } of asks) refuseAsked(state, ids);
-    state.asks = [];
+  const { readIndexRequests, rounds, waitingReads } = state;
+  if (readIndexRequests.length > 0) {
+    for (const { ids } of readIndexRequests) refuseReadsById(state, ids);
+    state.readIndexRequests = [];
   }
   if (rounds.length === 0 && waitingReads.length === 0) return;
   for (const read of [...rounds.flatMap(({ reads }) => reads), ...waitingReads]) {
@@ -362,7 +366,7 @@ export function refuseReads(state: CoreState): void {
 }
 
 /** Uses a loop because spreading a long list would exceed the argument limit. */
-export function refuseAsked({ out }: CoreState, ids: readonly RequestId[]): void {
+export function refuseReadsById({ out }: CoreState, ids: readonly RequestId[]): void {
   for (const id of ids) out.refusedReads.push(id);
 }
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeConfiguration } from './configuration.ts';
-import { LoneCore } from './testing/lone-core.ts';
+import { SingleCore } from './testing/single-core.ts';
 import {
   acknowledge,
-  answersOf,
+  acknowledgementsFrom,
   append,
   change,
   command,
@@ -14,7 +14,7 @@ import {
 } from './testing/messages.ts';
 import {
   ELECTION_NS,
-  type Flight,
+  type InFlightMessage,
   HEARTBEAT_NS,
   TestNetwork,
   type TestNode,
@@ -26,7 +26,7 @@ const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: term(a
 const isTimeoutNow = ({ message }: { readonly message: Message }): boolean =>
   message.type === 'timeout-now';
 
-interface Led {
+interface TransferFixture {
   readonly network: TestNetwork;
   readonly leader: TestNode;
   readonly followers: readonly [NodeId, NodeId];
@@ -34,7 +34,7 @@ interface Led {
   readonly ends: Ready['transfers'][number][];
 }
 
-function led(size = 3): Led {
+function makeTransferFixture(size = 3): TransferFixture {
   const ends: Ready['transfers'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void ends.push(...ready.transfers);
   const network = new TestNetwork({ size, seed: 4, onReady });
@@ -50,15 +50,15 @@ function led(size = 3): Led {
 }
 
 /** Delivers a heartbeat, so that the followers reject ordinary vote requests. */
-function heard(network: TestNetwork): void {
+function deliverHeartbeat(network: TestNetwork): void {
   network.advance(HEARTBEAT_NS);
   network.settle();
 }
 
 test('an up-to-date transfer target is sent TimeoutNow immediately and is elected (thesis §3.10)', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [target] = followers;
-  heard(network);
+  deliverHeartbeat(network);
   const before = leader.ready.term;
   const ready = network.step(leader.id, transfer(target));
   expect(ready).toMatchObject({ role: 'leader', transferee: target });
@@ -72,29 +72,29 @@ test('an up-to-date transfer target is sent TimeoutNow immediately and is electe
 });
 
 test('a transfer election skips PreVote and gets votes from nodes in contact with the leader (thesis §3.10)', () => {
-  const { network, leader, followers } = led();
+  const { network, leader, followers } = makeTransferFixture();
   const [target, voter] = followers;
-  heard(network);
+  deliverHeartbeat(network);
   network.step(leader.id, transfer(target));
   network.deliverAll(isTimeoutNow);
   const { ready } = network.node(target);
   expect(ready).toMatchObject({ role: 'candidate', term: leader.ready.term + 1 });
-  const asked = ready.messagesAfterSync.map(({ message }) => message);
-  expect(asked).toMatchObject([
+  const requests = ready.messagesAfterSync.map(({ message }) => message);
+  expect(requests).toMatchObject([
     { type: 'request-vote', preVote: false, transfer: true },
     { type: 'request-vote', preVote: false, transfer: true },
   ]);
-  const [request] = asked;
-  const plain = { ...requestVote(ready.term, 9, 9) };
-  expect(network.step(voter, from(target, plain)).term, 'a disturbance').toBe(ready.term - 1);
+  const [request] = requests;
+  const ordinary = { ...requestVote(ready.term, 9, 9) };
+  expect(network.step(voter, from(target, ordinary)).term, 'a disturbance').toBe(ready.term - 1);
   const granted = network.step(voter, from(target, defined(request, 'asked')));
   expect(granted.messagesAfterSync).toEqual([{ to: target, message: vote(ready.term, true) }]);
 });
 
 test('the transfer flag does not help a pre-vote or a candidate with an outdated log (§5.4.1)', () => {
-  const { network, leader, followers } = led();
+  const { network, leader, followers } = makeTransferFixture();
   const [target, voter] = followers;
-  heard(network);
+  deliverHeartbeat(network);
   const at = leader.ready.term + 1;
   const preVote = { ...requestVote(at, 9, 9, true), transfer: true } as const;
   expect(network.step(voter, from(target, preVote)).messages).toEqual([]);
@@ -104,7 +104,7 @@ test('the transfer flag does not help a pre-vote or a candidate with an outdated
 });
 
 test('a leader catches up a lagging transfer target first and rejects proposals in the meantime', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
   network.step(leader.id, command(5));
   network.settle(({ to }) => to !== target);
@@ -124,9 +124,9 @@ test('a leader catches up a lagging transfer target first and rejects proposals 
 });
 
 test('a transfer fails if the target does not catch up in time, and the leader resumes', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [target] = followers;
-  const isAway = ({ to }: Flight): boolean => to !== target;
+  const isAway = ({ to }: InFlightMessage): boolean => to !== target;
   network.step(leader.id, command(5));
   network.settle(isAway);
   const { ready } = leader;
@@ -139,7 +139,7 @@ test('a transfer fails if the target does not catch up in time, and the leader r
 });
 
 test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader resumes', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [target] = followers;
   network.step(leader.id, transfer(target));
   network.runUntil(
@@ -152,7 +152,7 @@ test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader re
 });
 
 test('a node ignores TimeoutNow from an older term or from a node that is not its leader (thesis §3.10)', () => {
-  const { network, leader, followers } = led();
+  const { network, leader, followers } = makeTransferFixture();
   const [target, other] = followers;
   const at = leader.ready.term;
   expect(network.step(target, from(other, timeoutNow(at)))).toMatchObject({ role: 'follower' });
@@ -165,7 +165,7 @@ test('a node ignores TimeoutNow from an older term or from a node that is not it
 });
 
 test('a transfer to the leader itself succeeds; one to a non-voter, on a follower or during another fails', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
   network.step(leader.id, transfer(leader.id));
   expect(ends).toEqual([{ id: 1, type: 'done', leader: leader.id }]);
@@ -182,7 +182,7 @@ test('a transfer to the leader itself succeeds; one to a non-voter, on a followe
 });
 
 test('a transfer without a target picks the most up-to-date voter', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [behind, ahead] = followers;
   network.step(leader.id, command(5));
   network.settle(({ to }) => to !== behind);
@@ -193,7 +193,7 @@ test('a transfer without a target picks the most up-to-date voter', () => {
 });
 
 test('a transfer fails if a different node is elected', () => {
-  const { network, leader, followers, ends } = led();
+  const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
   network.step(leader.id, transfer(target));
   network.step(leader.id, from(other, append(leader.ready.term + 1, [1, 1], {})));
@@ -201,35 +201,37 @@ test('a transfer fails if a different node is elected', () => {
 });
 
 test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', () => {
-  const one = new LoneCore();
-  one.lead();
-  one.pass(ELECTION_NS.minNs / 2);
-  one.step(transfer(nodeId('n2')));
-  expect(one.pass(ELECTION_NS.minNs / 2)).toMatchObject({ role: 'follower', transfers: [] });
-  expect(one.pass(ELECTION_NS.minNs / 2).transfers).toEqual([
+  const core = new SingleCore();
+  core.winElection();
+  core.advance(ELECTION_NS.minNs / 2);
+  core.step(transfer(nodeId('n2')));
+  expect(core.advance(ELECTION_NS.minNs / 2)).toMatchObject({ role: 'follower', transfers: [] });
+  expect(core.advance(ELECTION_NS.minNs / 2).transfers).toEqual([
     { id: 1, type: 'refused', why: 'this node does not lead any more' },
   ]);
 });
 
 test('a transfer without a target fails if no other voter was seen within an election timeout (thesis §3.10)', () => {
   const refused = [{ id: 1, type: 'refused', why: 'no other voter is heard' }];
-  const one = new LoneCore({}, { checkQuorum: false });
-  one.lead();
-  one.nowNs += ELECTION_NS.minNs;
-  expect(one.step(transfer()).transfers).toEqual(refused);
-  const alone = new LoneCore({ configuration: makeConfiguration([nodeId('n1')]) });
-  expect(alone.pass(ELECTION_NS.maxNs).role).toBe('leader');
+  const core = new SingleCore({}, { checkQuorum: false });
+  core.winElection();
+  core.nowNs += ELECTION_NS.minNs;
+  expect(core.step(transfer()).transfers).toEqual(refused);
+  const alone = new SingleCore({ configuration: makeConfiguration([nodeId('n1')]) });
+  expect(alone.advance(ELECTION_NS.maxNs).role).toBe('leader');
   expect(alone.step(transfer()).transfers).toEqual(refused);
 });
 
 test('a transfer fails if its target is removed from the cluster (§6)', () => {
-  const one = new LoneCore();
-  one.lead();
-  one.step(from('n2', acknowledge(1, 1)));
-  one.step(transfer(nodeId('n3')), change(2, 'n1', 'n2'));
-  expect(one.ready).toMatchObject({ transferee: 'n3', transfers: [] });
-  one.step(...answersOf(one, 1, 'n2'));
-  one.sync();
-  one.step(from('n2', acknowledge(1, 2)));
-  expect(one.ready.transfers).toEqual([{ id: 1, type: 'refused', why: 'n3 is no voter any more' }]);
+  const core = new SingleCore();
+  core.winElection();
+  core.step(from('n2', acknowledge(1, 1)));
+  core.step(transfer(nodeId('n3')), change(2, 'n1', 'n2'));
+  expect(core.ready).toMatchObject({ transferee: 'n3', transfers: [] });
+  core.step(...acknowledgementsFrom(core, 1, 'n2'));
+  core.sync();
+  core.step(from('n2', acknowledge(1, 2)));
+  expect(core.ready.transfers).toEqual([
+    { id: 1, type: 'refused', why: 'n3 is no voter any more' },
+  ]);
 });

@@ -1,29 +1,29 @@
 import { isVoter } from './configuration.ts';
-import { configurationOf, type CoreState, otherVoters, send, type Transfer } from './state.ts';
-import type { Input, NodeId, TransferEnd } from './types.ts';
+import { currentConfiguration, type CoreState, otherVoters, send, type Transfer } from './state.ts';
+import type { Input, NodeId, TransferOutcome } from './types.ts';
 
 /** Starts a leadership transfer (thesis §3.10). */
 export function onTransfer(
   state: CoreState,
-  { id, to: asked }: Extract<Input, { type: 'transfer' }>,
+  { id, to: requestedTarget }: Extract<Input, { type: 'transfer' }>,
 ): void {
   const refuse = (why: string): void => {
     state.out.transfers.push({ id, type: 'refused', why });
   };
   if (state.role !== 'leader') return refuse('this node does not lead');
-  const to = asked ?? mostUpToDate(state);
+  const to = requestedTarget ?? mostUpToDate(state);
   if (to === undefined) return refuse('no other voter is heard');
   if (to === state.config.id) {
     return void state.out.transfers.push({ id, type: 'done', leader: to });
   }
-  if (!isVoter(configurationOf(state), to)) return refuse(`${to} is no voter`);
+  if (!isVoter(currentConfiguration(state), to)) return refuse(`${to} is no voter`);
   if (state.transfer !== undefined) return refuse('another transfer is under way');
   state.transfer = {
     id,
     to,
     term: state.hard.term,
     deadlineNs: state.nowNs + state.config.electionTimeout.minNs,
-    isAsked: false,
+    timeoutNowSent: false,
   };
 }
 
@@ -37,7 +37,7 @@ function mostUpToDate(state: CoreState): NodeId | undefined {
 }
 
 /** Transfers leadership on removal, which saves an election timeout (thesis §3.10, §4.2.2). */
-export function askSuccessor(state: CoreState): void {
+export function transferBeforeLeaving(state: CoreState): void {
   const to = mostUpToDate(state);
   const match = to === undefined ? undefined : state.progress.get(to)?.matchIndex;
   if (to === undefined || match !== state.log.lastIndex) return;
@@ -45,19 +45,19 @@ export function askSuccessor(state: CoreState): void {
 }
 
 /** Advances the transfer at the end of each step, in any role, until it has an outcome. */
-export function settleTransfer(state: CoreState): void {
+export function advanceTransfer(state: CoreState): void {
   const { transfer } = state;
   if (transfer === undefined) return;
-  const end = endOf(state, transfer);
+  const end = transferOutcome(state, transfer);
   if (end !== undefined) {
     state.transfer = undefined;
     state.out.transfers.push(end);
     return;
   }
-  if (state.role !== 'leader' || transfer.isAsked) return;
+  if (state.role !== 'leader' || transfer.timeoutNowSent) return;
   const match = state.progress.get(transfer.to)?.matchIndex;
   if (match !== state.log.lastIndex) return;
-  transfer.isAsked = true;
+  transfer.timeoutNowSent = true;
   timeoutNow(state, transfer.to);
 }
 
@@ -71,19 +71,20 @@ function timeoutNow(state: CoreState, to: NodeId): void {
 }
 
 /** Returns the outcome of the transfer, or undefined while it is in progress. */
-function endOf(
+function transferOutcome(
   state: CoreState,
-  { id, to, term, deadlineNs, isAsked }: Transfer,
-): TransferEnd | undefined {
+  { id, to, term, deadlineNs, timeoutNowSent }: Transfer,
+): TransferOutcome | undefined {
   const { leader } = state;
   const leads = state.role === 'leader' && state.hard.term === term;
   if (!leads && leader === to) return { id, type: 'done', leader };
   if (!leads && leader !== undefined) return { id, type: 'refused', why: `${leader} was elected` };
-  if (leads && !isVoter(configurationOf(state), to)) {
+  if (leads && !isVoter(currentConfiguration(state), to)) {
     return { id, type: 'refused', why: `${to} is no voter any more` };
   }
   if (state.nowNs < deadlineNs) return undefined;
-  if (isAsked) return { id, type: 'unknown', why: `${to} was asked to stand, and is not heard of` };
+  if (timeoutNowSent)
+    return { id, type: 'unknown', why: `${to} was asked to stand, and is not heard of` };
   const why = leads ? `${to} was not up to date in time` : 'this node does not lead any more';
   return { id, type: 'refused', why };
 }

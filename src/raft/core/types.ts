@@ -256,7 +256,7 @@ export interface ConfirmedRead {
 }
 
 /** The outcome of a leadership transfer. */
-export type TransferEnd = {
+export type TransferOutcome = {
   readonly id: RequestId;
 } & (
   | { readonly type: 'done'; readonly leader: NodeId }
@@ -267,7 +267,7 @@ export type TransferEnd = {
 );
 
 /** A message that was ignored because it contradicts a committed entry. */
-export interface Rejected {
+export interface RejectedMessage {
   readonly from: NodeId;
   readonly reason: string;
 }
@@ -302,7 +302,7 @@ export interface Ready {
   /** Reads rejected because there was no leader or the leader was lost. */
   readonly refusedReads: readonly RequestId[];
   /** The leadership transfers that ended in this step. */
-  readonly transfers: readonly TransferEnd[];
+  readonly transfers: readonly TransferOutcome[];
   /** The target of the leadership transfer in progress, during which proposals are rejected. */
   readonly transferee: NodeId | undefined;
   /** The outcomes of membership change requests, in order. */
@@ -312,7 +312,7 @@ export interface Ready {
   /** The index of the configuration's entry, or the log base if that entry was compacted. */
   readonly configurationIndex: LogIndex;
   /** Always empty unless a node is faulty. */
-  readonly rejected: readonly Rejected[];
+  readonly rejected: readonly RejectedMessage[];
   readonly role: Role;
   readonly term: Term;
   readonly leader: NodeId | undefined;

@@ -37,7 +37,7 @@ export interface Defect {
 }
 
 /** Returns the rules of a node that has this defect. */
-export function rulesOf({ rules, stateRules }: Defect): {
+export function rulesWithDefect({ rules, stateRules }: Defect): {
   readonly rules: Rules;
   readonly stateRules: StateRules;
 } {

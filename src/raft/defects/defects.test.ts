@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import { PAPER_RULES, type Rules } from '../core/rules.ts';
 import {
   ELECTION_NS,
-  type Flight,
+  type InFlightMessage,
   HEARTBEAT_NS,
   logOf,
   TestNetwork,
@@ -24,7 +24,7 @@ const command = (id: number): Input => ({ type: 'propose', id, data: Uint8Array.
 const isVoting = ({ type }: Message): boolean =>
   type === 'request-vote' || type === 'vote-response';
 
-function between(...nodes: readonly NodeId[]): (flight: Flight) => boolean {
+function between(...nodes: readonly NodeId[]): (flight: InFlightMessage) => boolean {
   return ({ from, to }) => nodes.includes(from) && nodes.includes(to);
 }
 
@@ -35,7 +35,7 @@ function twoCandidates(rules: Rules): TestNetwork {
   for (const candidate of [n1, n2]) network.step(candidate, { type: 'tick' });
   network.deliverAll(({ to }) => to === n3);
   network.deliverAll(({ from }) => from === n3);
-  network.flights = [];
+  network.inFlight = [];
   for (const candidate of [n1, n2]) network.sync(candidate);
   return network;
 }
@@ -67,7 +67,7 @@ function settledThree(rules: Rules): {
 /** Lets the two nodes elect a leader between them and returns it. */
 function electedBy(network: TestNetwork, ...two: readonly [NodeId, NodeId]): TestNode {
   const isLeading = (): boolean => network.leaders.some(({ id }) => two.includes(id));
-  network.flights = [];
+  network.inFlight = [];
   network.runUntil(isLeading, between(...two));
   network.settle(between(...two));
   return defined(
@@ -160,10 +160,10 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     network.advance(HEARTBEAT_NS);
     const heardNs = network.nowNs;
     network.deliverAll();
-    const answers = network.flights;
+    const answers = network.inFlight;
     network.nowNs = heardNs + ELECTION_NS.minNs - 2 * HEARTBEAT_NS;
     for (const answer of answers) network.deliver(answer);
-    network.flights = [];
+    network.inFlight = [];
     const [next] = followers
       .map((id) => network.node(id))
       .toSorted((a, b) => a.ready.deadlineNs - b.ready.deadlineNs);
@@ -182,9 +182,9 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
   'truncate-on-old-append'(rules) {
     const { network, leader, followers } = settledThree(rules);
     const [holder, other] = followers;
-    const toHolder = ({ to }: Flight): boolean => to === holder;
+    const toHolder = ({ to }: InFlightMessage): boolean => to === holder;
     network.step(leader.id, command(6));
-    const old = defined(network.flights.find(toHolder), 'an AppendEntries with one entry');
+    const old = defined(network.inFlight.find(toHolder), 'an AppendEntries with one entry');
     network.settle(between(leader.id, holder));
     network.step(leader.id, command(7));
     network.settle(between(leader.id, holder));

@@ -50,8 +50,8 @@ export const LIVENESS_DEFECTS: readonly Defect[] = [
     breaks: 'liveness',
     sought: { changesMembers: true },
     rules: {
-      mayStand: () => true,
-      refusesDisturbance: () => false,
+      mayCampaign: () => true,
+      rejectsDisruptiveVote: () => false,
       mayGrantPreVote: () => true,
     },
   },
@@ -63,7 +63,7 @@ export const LIVENESS_DEFECTS: readonly Defect[] = [
       'the cluster is unavailable after a membership change request, although a quorum is up',
     breaks: 'liveness',
     sought: { changesMembers: true },
-    rules: { canDecide: () => true },
+    rules: { newVotersRespond: () => true },
   },
   // A leader that is being removed keeps appending, so no follower can take over immediately.
   {

@@ -85,6 +85,6 @@ export const READ_DEFECTS: readonly Defect[] = [
     clientSees: 'a lease read returns a stale value',
     breaks: 'safety',
     sought: { readsByLease: true },
-    rules: { refusesDisturbance: () => false },
+    rules: { rejectsDisruptiveVote: () => false },
   },
 ];

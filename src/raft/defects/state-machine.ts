@@ -10,7 +10,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'a retried write takes effect twice',
     breaks: 'safety',
     sought: { workload: 'sessions' },
-    stateRules: { keptAnswer: () => undefined },
+    stateRules: { cachedResponse: () => undefined },
     seenWith:
       '--nodes 3 --workload sessions --nemesis reset:all --duration 45s --set raft.electionTimeout=300..600ms --set raft.heartbeatInterval=50ms',
   },
@@ -30,7 +30,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'a retried write takes effect twice',
     breaks: 'safety',
     sought: { workload: 'sessions' },
-    stateRules: { isPastNumber: () => false },
+    stateRules: { isDiscardedSequence: () => false },
   },
   // The state machine grants a lock that is already held.
   {

@@ -58,7 +58,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
     clientSees: 'no leader can be elected after one message with a huge term',
     breaks: 'liveness',
     sought: { faults: ['absurd-term'] },
-    rules: { furthestTerm: () => Infinity },
+    rules: { maxAcceptedTerm: () => Infinity },
   },
   // A node starts from any data directory, even that of another node.
   {

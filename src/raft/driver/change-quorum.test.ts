@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ChangeAnswer, MembershipChange } from './membership.ts';
+import type { ChangeResponse, MembershipChange } from './membership.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
@@ -12,18 +12,18 @@ test('a membership change whose new voters lack a live quorum is rejected, and t
   const leader = await cluster.elect();
   const [alive = leader, dead = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(dead);
-  expect(await cluster.ask(leader, PUT)).toMatchObject({ type: 'ok' });
-  const answers: ChangeAnswer[] = [];
-  const ask = (...voters: MembershipChange['voters']): void =>
+  expect(await cluster.request(leader, PUT)).toMatchObject({ type: 'ok' });
+  const answers: ChangeResponse[] = [];
+  const changeVoters = (...voters: MembershipChange['voters']): void =>
     cluster
       .driver(leader)
       .changeMembers({ voters, addresses: new Map() }, (answer) => void answers.push(answer));
   // The operator mistakenly removes the live follower instead of the dead one.
-  ask(leader, dead);
-  await cluster.pass(5000 * MS);
+  changeVoters(leader, dead);
+  await cluster.advance(5000 * MS);
   expect(answers).toMatchObject([{ type: 'refused' }]);
-  expect(await cluster.ask(alive, PUT)).toMatchObject({ type: 'ok' });
-  ask(leader, alive);
-  await cluster.pass(5000 * MS);
+  expect(await cluster.request(alive, PUT)).toMatchObject({ type: 'ok' });
+  changeVoters(leader, alive);
+  await cluster.advance(5000 * MS);
   expect(answers[1]).toMatchObject({ type: 'ok' });
 });

@@ -16,7 +16,7 @@ const put = (value: string): Request => ({
   command: { type: 'put', key: 'k', value },
 });
 
-async function upAndLeader(driver: TestDriversOptions['driver'] = {}) {
+async function startCluster(driver: TestDriversOptions['driver'] = {}) {
   const drivers = new TestDrivers(3, 'always', { driver });
   await drivers.startAll();
   const leader = await drivers.elect();
@@ -28,14 +28,14 @@ async function upAndLeader(driver: TestDriversOptions['driver'] = {}) {
 }
 
 test('writes within the batch delay share one WAL batch and complete after the delay', async () => {
-  const { drivers, leader } = await upAndLeader({ batchDelayNs: 20 * MS });
+  const { drivers, leader } = await startCluster({ batchDelayNs: 20 * MS });
   const before = drivers.driver(leader).status();
   const answeredAt: number[] = [];
   const began = drivers.nowNs;
   for (let i = 0; i < 5; i++) {
     drivers.driver(leader).submit(put(String(i)), () => answeredAt.push(drivers.nowNs - began));
   }
-  await drivers.pass(10 * MS);
+  await drivers.advance(10 * MS);
   expect(drivers.driver(leader).status()).toMatchObject({
     queues: { delayed: 5 },
     pending: 5,
@@ -50,24 +50,28 @@ test('writes within the batch delay share one WAL batch and complete after the d
 });
 
 test('a follower in redirect mode rejects a write and names the leader instead of forwarding', async () => {
-  const { drivers, leader, follower } = await upAndLeader({ followers: 'redirect' });
+  const { drivers, leader, follower } = await startCluster({ followers: 'redirect' });
   const sent = drivers.sent;
-  const answer = drivers.ask(follower, put('1'), 0);
+  const answer = drivers.request(follower, put('1'), 0);
   expect(await answer).toEqual({ type: 'refused', error: expect.any(String), leader });
   expect(drivers.sent).toBe(sent);
-  expect(await drivers.ask(leader, put('1'))).toMatchObject({ type: 'ok', servedBy: leader });
+  expect(await drivers.request(leader, put('1'))).toMatchObject({ type: 'ok', servedBy: leader });
 });
 
 test('each node counts the reads that it serves by consistency level', async () => {
-  const { drivers, leader, follower } = await upAndLeader();
-  await drivers.ask(follower, { type: 'read', key: 'k', consistency: 'stale' });
-  await drivers.ask(leader, { type: 'read', key: 'k', consistency: 'linearizable' });
+  const { drivers, leader, follower } = await startCluster();
+  await drivers.request(follower, { type: 'read', key: 'k', consistency: 'stale' });
+  await drivers.request(leader, { type: 'read', key: 'k', consistency: 'linearizable' });
   expect(drivers.driver(follower).status().reads).toMatchObject({ stale: 1, linearizable: 0 });
   expect(drivers.driver(leader).status().reads).toMatchObject({ stale: 0, linearizable: 1 });
 });
 
 /** Sends an append that contradicts a committed entry. */
-async function lie(drivers: TestDrivers, to: NodeId, from: NodeId): Promise<void> {
+async function sendConflictingAppend(
+  drivers: TestDrivers,
+  to: NodeId,
+  from: NodeId,
+): Promise<void> {
   const at = drivers.driver(to).status().term + 1;
   const entry: Entry = {
     index: logIndex(1),
@@ -77,19 +81,19 @@ async function lie(drivers: TestDrivers, to: NodeId, from: NodeId): Promise<void
   };
   const message = append(at, [0, 0], { entries: [entry] });
   drivers.driver(to).receive(from, encodePeerMessage({ type: 'raft', message }));
-  await drivers.pass(MS);
+  await drivers.advance(MS);
 }
 
 test('a message that contradicts a committed entry is reported to onRejected, or is fatal without that hook', async () => {
   const rejected: unknown[] = [];
-  const told = await upAndLeader({ onRejected: (what) => rejected.push(what) });
-  await lie(told.drivers, told.follower, told.leader);
-  expect(rejected).toEqual([{ from: told.leader, reason: expect.stringContaining('entry 1') }]);
-  expect(told.drivers.fatal).toEqual([]);
-  const untold = await upAndLeader();
-  await lie(untold.drivers, untold.follower, untold.leader);
-  expect(untold.drivers.fatal).toMatchObject([{ name: 'InvariantError' }]);
-  expect(untold.drivers.fatal[0]).toBeInstanceOf(InvariantError);
+  const withHook = await startCluster({ onRejected: (what) => rejected.push(what) });
+  await sendConflictingAppend(withHook.drivers, withHook.follower, withHook.leader);
+  expect(rejected).toEqual([{ from: withHook.leader, reason: expect.stringContaining('entry 1') }]);
+  expect(withHook.drivers.fatal).toEqual([]);
+  const withoutHook = await startCluster();
+  await sendConflictingAppend(withoutHook.drivers, withoutHook.follower, withoutHook.leader);
+  expect(withoutHook.drivers.fatal).toMatchObject([{ name: 'InvariantError' }]);
+  expect(withoutHook.drivers.fatal[0]).toBeInstanceOf(InvariantError);
 });
 
 const entryOf = (kind: Entry['kind'], data: Uint8Array): Entry => ({
@@ -116,11 +120,11 @@ test.each<[string, Message]>([
   ['an out-of-range term', append(NUMBER_MAX + 1, [0, 0], {})],
   ['an out-of-range index', append(1, [NUMBER_MAX + 1, 1], {})],
 ])('a peer message with %s is rejected before it reaches the log', async (_name, message) => {
-  const { drivers, leader, follower } = await upAndLeader();
+  const { drivers, leader, follower } = await startCluster();
   const before = drivers.driver(follower).status();
   const bytes = encodePeerMessage({ type: 'raft', message });
   expect(() => drivers.driver(follower).receive(leader, bytes)).toThrow(DecodeError);
-  await drivers.pass(MS);
+  await drivers.advance(MS);
   expect(drivers.driver(follower).status()).toMatchObject({ term: before.term, log: before.log });
   expect(drivers.fatal).toEqual([]);
 });

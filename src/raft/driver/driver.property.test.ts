@@ -15,7 +15,7 @@ import { DEFECTS } from '../defects/index.ts';
 import type { Command } from '../kv/commands.ts';
 import { decodeStamped } from '../kv/stamped-command.ts';
 import { decodePeerMessage } from './peer-message.ts';
-import type { Answer, Request } from './requests.ts';
+import type { StoreResponse, Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
 const MS = 1_000_000;
@@ -31,7 +31,7 @@ interface Operation {
 }
 
 /** The client history and the entries that the nodes applied. */
-class Record {
+class RunRecord {
   readonly events: HistoryEvent[] = [];
   readonly log = new Map<number, Entry>();
   /** The values of the commands that were rejected. */
@@ -44,7 +44,7 @@ class Record {
     this.events.push({ index, time: index, type, process, f, key, value, ...isMissed });
   }
 
-  answered(operation: Operation, answer: Answer): void {
+  answered(operation: Operation, answer: StoreResponse): void {
     this.answers[answer.type] += 1;
     const { f, value, request } = operation;
     if (answer.type === 'ok') {
@@ -90,7 +90,7 @@ function valueOf(command: Command): string {
 /** Sequential clients that send requests to random nodes and remember the values that they read. */
 class Clients {
   readonly #drivers: TestDrivers;
-  readonly #record: Record;
+  readonly #record: RunRecord;
   readonly #random: Random;
   #processes = 0;
   #values = 0;
@@ -98,7 +98,7 @@ class Clients {
   /** The pending operation of each client process. */
   readonly #waiting = new Map<number, { readonly node: NodeId; readonly operation: Operation }>();
 
-  constructor(drivers: TestDrivers, record: Record, random: Random) {
+  constructor(drivers: TestDrivers, record: RunRecord, random: Random) {
     this.#drivers = drivers;
     this.#record = record;
     this.#random = random;
@@ -112,11 +112,11 @@ class Clients {
     if (this.#waiting.size >= 4) return;
     const up = [...this.#drivers.drivers.keys()];
     if (up.length === 0) return;
-    this.ask(this.#random.pick(up), this.#next(this.#random.pick(KEYS)));
+    this.submit(this.#random.pick(up), this.#next(this.#random.pick(KEYS)));
   }
 
   /** @param done - called with the response; never called if the node crashes first */
-  ask(node: NodeId, operation: Operation, done?: (answer: Answer) => void): void {
+  submit(node: NodeId, operation: Operation, done?: (answer: StoreResponse) => void): void {
     const { process } = operation;
     this.#record.add('invoke', operation, operation.value);
     this.#waiting.set(process, { node, operation });
@@ -162,9 +162,9 @@ class Clients {
  * Runs a seeded schedule of lost, delayed, reordered and duplicated messages, slow disks and
  * crashes.
  */
-async function runSchedule(seed: number, rules: Rules, steps: number): Promise<Record> {
+async function runSchedule(seed: number, rules: Rules, steps: number): Promise<RunRecord> {
   const random = makeRandom(`drivers/${seed}`);
-  const record = new Record();
+  const record = new RunRecord();
   const drivers = new TestDrivers(random.pick([1, 2, 3, 3, 3, 5]), 'always', {
     rules,
     config: {
@@ -210,8 +210,10 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
     if (!drivers.drivers.has(id)) {
       if (dice < 0.3) await drivers.start(id);
     } else if (dice < crashRate) {
-      const kept = random.pick([0, 0.5, 1]);
-      drivers.crash(id, (unsynced) => unsynced.slice(0, Math.floor(kept * unsynced.length)));
+      const survivingShare = random.pick([0, 0.5, 1]);
+      drivers.crash(id, (unsynced) =>
+        unsynced.slice(0, Math.floor(survivingShare * unsynced.length)),
+      );
       clients.died(id);
     } else if (dice < 0.1) {
       const peer = random.pick(drivers.ids);
@@ -224,7 +226,7 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
       const cut = new Set(drivers.ids.filter(() => random.float() < 0.4));
       drivers.isOpen = (from, to) => cut.has(from) === cut.has(to);
     } else if (dice < 0.95) drivers.isOpen = () => true;
-    await drivers.pass(random.integer(0, 60) * MS);
+    await drivers.advance(random.integer(0, 60) * MS);
     expect(drivers.fatal).toEqual([]);
   }
   isCalm = true;
@@ -239,11 +241,11 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
 
 /** Expects every node of the healed cluster to serve reads. */
 async function readEverywhere(drivers: TestDrivers, clients: Clients): Promise<void> {
-  await drivers.pass(10_000 * MS);
+  await drivers.advance(10_000 * MS);
   for (const id of drivers.ids) {
     for (const key of KEYS) {
-      let answer: Answer | undefined;
-      clients.ask(id, clients.read(key), (given) => (answer = given));
+      let answer: StoreResponse | undefined;
+      clients.submit(id, clients.read(key), (given) => (answer = given));
       await drivers.runUntil(() => answer !== undefined);
       expect(answer, `${id} serves reads after all faults are healed`).toMatchObject({
         type: 'ok',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Input, nodeId, type NodeId, type Ready } from '../core/types.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-message.ts';
-import type { Answer, Request } from './requests.ts';
+import type { StoreResponse, Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
 const put = (value: string): Request => ({
@@ -18,7 +18,7 @@ const read = (consistency: 'linearizable' | 'stale' = 'linearizable'): Request =
   consistency,
 });
 
-async function upAndLeader(size = 3): Promise<{ drivers: TestDrivers; leader: NodeId }> {
+async function startCluster(size = 3): Promise<{ drivers: TestDrivers; leader: NodeId }> {
   const drivers = new TestDrivers(size);
   await drivers.startAll();
   return { drivers, leader: await drivers.elect() };
@@ -29,23 +29,29 @@ function others(drivers: TestDrivers, leader: NodeId): NodeId[] {
 }
 
 test('any node accepts any request, and the response names the serving node and its applied index', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   for (const [i, id] of drivers.ids.entries()) {
-    expect(await drivers.ask(id, put(String(i)))).toMatchObject({ type: 'ok', servedBy: leader });
-    const answer = await drivers.ask(id, read());
+    expect(await drivers.request(id, put(String(i)))).toMatchObject({
+      type: 'ok',
+      servedBy: leader,
+    });
+    const answer = await drivers.request(id, read());
     const appliedIndex = drivers.driver(leader).status().lastApplied;
     expect(answer).toMatchObject({ type: 'ok', value: String(i), servedBy: id, appliedIndex });
   }
-  expect(await drivers.ask(leader, cas('2', '9'))).toMatchObject({ applied: true });
-  expect(await drivers.ask(leader, cas('2', '9'))).toMatchObject({ type: 'ok', applied: false });
+  expect(await drivers.request(leader, cas('2', '9'))).toMatchObject({ applied: true });
+  expect(await drivers.request(leader, cas('2', '9'))).toMatchObject({
+    type: 'ok',
+    applied: false,
+  });
 });
 
 test('reads on a follower share ReadIndex requests and are served by that follower', async () => {
-  const { drivers, leader } = await upAndLeader();
-  await drivers.ask(leader, put('1'));
+  const { drivers, leader } = await startCluster();
+  await drivers.request(leader, put('1'));
   const [follower = leader] = others(drivers, leader);
   const before = drivers.sent;
-  const answers: Answer[] = [];
+  const answers: StoreResponse[] = [];
   for (let i = 0; i < 50; i++) drivers.driver(follower).submit(read(), (one) => answers.push(one));
   await drivers.runUntil(() => answers.length === 50);
   const expected = { type: 'ok', value: '1', servedBy: follower };
@@ -55,25 +61,25 @@ test('reads on a follower share ReadIndex requests and are served by that follow
 });
 
 test('a linearizable read on a lagging follower returns the latest committed write', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [follower = leader] = others(drivers, leader);
   drivers.isOpen = (_from, to) => to !== follower;
-  await drivers.ask(leader, put('1'));
-  expect(await drivers.ask(follower, read('stale'))).toMatchObject({ value: null });
+  await drivers.request(leader, put('1'));
+  expect(await drivers.request(follower, read('stale'))).toMatchObject({ value: null });
   drivers.isOpen = () => true;
-  expect(await drivers.ask(follower, read())).toMatchObject({ value: '1', servedBy: follower });
+  expect(await drivers.request(follower, read())).toMatchObject({ value: '1', servedBy: follower });
   drivers.isOpen = (_from, to) => to !== leader;
-  expect(await drivers.ask(follower, read()), 'no leader confirms the read').toMatchObject({
+  expect(await drivers.request(follower, read()), 'no leader confirms the read').toMatchObject({
     type: 'refused',
   });
 });
 
 test('a stale read is served locally without contacting other nodes', async () => {
-  const { drivers, leader } = await upAndLeader();
-  await drivers.ask(leader, put('1'));
+  const { drivers, leader } = await startCluster();
+  await drivers.request(leader, put('1'));
   const [follower] = others(drivers, leader);
   drivers.isOpen = () => false;
-  expect(await drivers.ask(follower ?? leader, read('stale'))).toMatchObject({
+  expect(await drivers.request(follower ?? leader, read('stale'))).toMatchObject({
     type: 'ok',
     servedBy: follower,
   });
@@ -82,38 +88,38 @@ test('a stale read is served locally without contacting other nodes', async () =
 test('a request is rejected when no leader is known', async () => {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
-  expect(await drivers.ask(nodeId('n1'), put('1'))).toMatchObject({
+  expect(await drivers.request(nodeId('n1'), put('1'))).toMatchObject({
     type: 'refused',
   });
 });
 
 test('a follower that is not connected to its leader rejects a write', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   drivers.isConnected = (from, to) => to !== leader && from !== leader;
   const [follower] = others(drivers, leader);
-  expect(await drivers.ask(follower ?? leader, put('1'))).toMatchObject({ type: 'refused' });
+  expect(await drivers.request(follower ?? leader, put('1'))).toMatchObject({ type: 'refused' });
 });
 
 test('a write that reaches no quorum has an unknown outcome', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   drivers.isOpen = () => false;
-  const wrote = drivers.ask(leader, put('1'));
+  const wrote = drivers.request(leader, put('1'));
   expect(await wrote).toMatchObject({ type: 'unknown' });
   const { requests } = drivers.driver(leader).status();
   expect(requests).toMatchObject({ unknown: 1 });
 });
 
 test('a forwarded write whose response is lost has an unknown outcome, although it took effect', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [follower = leader, witness = leader] = others(drivers, leader);
   drivers.isOpen = (from, to) => !(from === leader && to === follower);
-  expect(await drivers.ask(follower, put('7'))).toMatchObject({ type: 'unknown' });
-  expect(await drivers.ask(witness, read())).toMatchObject({ type: 'ok', value: '7' });
+  expect(await drivers.request(follower, put('7'))).toMatchObject({ type: 'unknown' });
+  expect(await drivers.request(witness, read())).toMatchObject({ type: 'ok', value: '7' });
 });
 
 test('a write is rejected only once another entry is committed at its index', async () => {
-  const { drivers, leader } = await upAndLeader(5);
-  await drivers.ask(leader, put('0'));
+  const { drivers, leader } = await startCluster(5);
+  await drivers.request(leader, put('0'));
   const cutOff = (id: NodeId) => id === leader;
   drivers.isOpen = (from, to) => cutOff(from) === cutOff(to);
   const answers: string[] = [];
@@ -123,16 +129,16 @@ test('a write is rejected only once another entry is committed at its index', as
   expect(answers, 'the next leader might still commit the write').not.toContain('refused');
   const next = await drivers.elect();
   expect(next).not.toBe(leader);
-  await drivers.ask(next, put('1'));
+  await drivers.request(next, put('1'));
   drivers.isOpen = () => true;
-  expect(await drivers.ask(leader, read())).toBeDefined();
+  expect(await drivers.request(leader, read())).toBeDefined();
   await drivers.runUntil(
     () => drivers.driver(leader).status().term === drivers.driver(next).status().term,
   );
   await drivers.runUntil(
     () => drivers.driver(leader).status().lastApplied >= drivers.driver(next).status().lastApplied,
   );
-  expect(await drivers.ask(leader, read('stale'))).toMatchObject({ value: '1' });
+  expect(await drivers.request(leader, read('stale'))).toMatchObject({ value: '1' });
   expect(answers).toHaveLength(1);
 });
 
@@ -140,16 +146,16 @@ test('a write is rejected only once another entry is committed at its index', as
 async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
   readonly drivers: TestDrivers;
   readonly leader: NodeId;
-  readonly answers: Answer[];
+  readonly answers: StoreResponse[];
 }> {
   const drivers = new TestDrivers(3, 'always', { requestTimeoutNs: 600_000_000_000 });
   await drivers.startAll();
   const leader = await drivers.elect();
-  await drivers.ask(leader, put('0'));
+  await drivers.request(leader, put('0'));
   const [holder = leader, away = leader] = others(drivers, leader);
   if (reaches === 'one') drivers.crash(away);
   drivers.isOpen = (from, to) => reaches === 'one' && from === leader && to === holder;
-  const answers: Answer[] = [];
+  const answers: StoreResponse[] = [];
   drivers.driver(leader).submit(put('pending'), (answer) => answers.push(answer));
   await drivers.runUntil(() => drivers.driver(leader).status().role === 'follower');
   if (reaches === 'one') await drivers.start(away);
@@ -160,12 +166,12 @@ async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
 
 test('a deposed leader rejects a pending write once another entry is committed at its index (§5.3)', async () => {
   const { drivers, leader, answers } = await pendingWrite('nobody');
-  await drivers.ask(await drivers.elect(), put('1'));
+  await drivers.request(await drivers.elect(), put('1'));
   expect(answers, 'the old leader cannot know the outcome yet').toEqual([]);
   drivers.isOpen = () => true;
   await drivers.runUntil(() => answers.length > 0);
   expect(answers).toMatchObject([{ type: 'refused' }]);
-  expect(await drivers.ask(leader, read())).toMatchObject({ value: '1' });
+  expect(await drivers.request(leader, read())).toMatchObject({ value: '1' });
 });
 
 test('a deposed leader acknowledges a pending write that its successor commits (§5.3, §5.4)', async () => {
@@ -176,18 +182,18 @@ test('a deposed leader acknowledges a pending write that its successor commits (
   expect(answers).toMatchObject([{ type: 'ok', servedBy: leader }]);
   const successor = await drivers.elect();
   expect(successor).not.toBe(leader);
-  expect(await drivers.ask(successor, read())).toMatchObject({ value: 'pending' });
+  expect(await drivers.request(successor, read())).toMatchObject({ value: 'pending' });
 });
 
 test('a restarted node ignores responses to the requests of its previous incarnation', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [follower = leader] = others(drivers, leader);
   const ids: number[] = [];
   drivers.tap = (_from, to, bytes) => {
     const message = decodePeerMessage(bytes);
     if (message.type === 'forward' && to === leader) ids.push(message.id);
   };
-  for (let i = 0; i < 3; i++) await drivers.ask(follower, put('old'));
+  for (let i = 0; i < 3; i++) await drivers.request(follower, put('old'));
   const earlier = [...ids];
   drivers.crash(follower);
   await drivers.start(follower);
@@ -195,7 +201,7 @@ test('a restarted node ignores responses to the requests of its previous incarna
   drivers.isOpen = (from) => from !== follower;
   const answers: string[] = [];
   drivers.driver(follower).submit(put('new'), ({ type }) => answers.push(type));
-  const late: Answer = {
+  const late: StoreResponse = {
     type: 'ok',
     value: null,
     applied: true,
@@ -214,29 +220,29 @@ test('a restarted node ignores responses to the requests of its previous incarna
 });
 
 test('acknowledged writes survive a simultaneous crash of all nodes', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   for (let i = 0; i < 20; i++) {
-    expect(await drivers.ask(leader, put(String(i)))).toMatchObject({ type: 'ok' });
+    expect(await drivers.request(leader, put(String(i)))).toMatchObject({ type: 'ok' });
   }
   for (const id of drivers.ids) drivers.crash(id);
   await drivers.startAll();
   const next = await drivers.elect();
-  expect(await drivers.ask(next, read())).toMatchObject({ type: 'ok', value: '19' });
+  expect(await drivers.request(next, read())).toMatchObject({ type: 'ok', value: '19' });
 });
 
 test('with fsync=never a crash of all nodes loses acknowledged writes', async () => {
   const drivers = new TestDrivers(3, 'never');
   await drivers.startAll();
   const leader = await drivers.elect();
-  expect(await drivers.ask(leader, put('1'))).toMatchObject({ type: 'ok' });
+  expect(await drivers.request(leader, put('1'))).toMatchObject({ type: 'ok' });
   for (const id of drivers.ids) drivers.crash(id);
   await drivers.startAll();
   const next = await drivers.elect();
-  expect(await drivers.ask(next, read())).toMatchObject({ type: 'ok', value: null });
+  expect(await drivers.request(next, read())).toMatchObject({ type: 'ok', value: null });
 });
 
 test('many requests in one turn share batches and messages (group commit)', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const before = { sent: drivers.sent, batches: drivers.driver(leader).status().walBatches };
   let answered = 0;
   for (let i = 0; i < 50; i++) {
@@ -251,10 +257,10 @@ test('many requests in one turn share batches and messages (group commit)', asyn
 test('a candidate with a stalled disk does not queue duplicate vote requests', async () => {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
-  await drivers.pass(1);
+  await drivers.advance(1);
   const { promise: gate, resolve: goOn } = Promise.withResolvers<void>();
   for (const disk of drivers.disks.values()) disk.gate = gate;
-  await drivers.pass(10_000_000_000);
+  await drivers.advance(10_000_000_000);
   expect(Math.max(...drivers.ids.map((id) => drivers.driver(id).status().term))).toBeGreaterThan(0);
   const votes: string[] = [];
   drivers.tap = (from, to, bytes) => {
@@ -269,7 +275,7 @@ test('a candidate with a stalled disk does not queue duplicate vote requests', a
 });
 
 test('a failed fsync stops the node without acknowledging the write', async () => {
-  const { drivers, leader } = await upAndLeader(1);
+  const { drivers, leader } = await startCluster(1);
   const disk = drivers.disks.get(leader);
   if (disk !== undefined) disk.failsNextSync = true;
   const answers: unknown[] = [];
@@ -282,22 +288,25 @@ test('a failed fsync stops the node without acknowledging the write', async () =
 const transfer = (to?: NodeId): Request => ({ type: 'transfer', to });
 
 test('any node accepts a leadership transfer request, and the response names the new leader (thesis §3.10)', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [first = leader, second = leader] = others(drivers, leader);
-  expect(await drivers.ask(first, transfer(second))).toMatchObject({ type: 'ok', value: second });
+  expect(await drivers.request(first, transfer(second))).toMatchObject({
+    type: 'ok',
+    value: second,
+  });
   expect(drivers.leader).toBe(second);
-  expect(await drivers.ask(second, transfer(nodeId('n9')))).toMatchObject({ type: 'refused' });
-  const answer = await drivers.ask(second, transfer());
+  expect(await drivers.request(second, transfer(nodeId('n9')))).toMatchObject({ type: 'refused' });
+  const answer = await drivers.request(second, transfer());
   expect(answer).toMatchObject({ type: 'ok', value: drivers.leader });
   expect(drivers.leader).not.toBe(second);
 });
 
 test('requests that arrive during a leadership transfer wait for the new leader and succeed', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [target = leader, other = leader] = others(drivers, leader);
-  await drivers.ask(leader, put('0'));
-  const answers: Answer[] = [];
-  const done = (answer: Answer): void => void answers.push(answer);
+  await drivers.request(leader, put('0'));
+  const answers: StoreResponse[] = [];
+  const done = (answer: StoreResponse): void => void answers.push(answer);
   drivers.driver(leader).submit(transfer(target), done);
   for (let i = 1; i <= 5; i++) drivers.driver(leader).submit(put(String(i)), done);
   // These writes are forwarded to the old leader, which forwards them to the new one.
@@ -309,20 +318,20 @@ test('requests that arrive during a leadership transfer wait for the new leader 
 });
 
 test('after a failed leadership transfer the old leader serves the held requests', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [target = leader, other = leader] = others(drivers, leader);
   drivers.isOpen = (_from, to) => to !== target;
-  await drivers.ask(leader, put('0'));
-  const answers: Answer[] = [];
+  await drivers.request(leader, put('0'));
+  const answers: StoreResponse[] = [];
   drivers.driver(leader).submit(transfer(target), (answer) => answers.push(answer));
-  await drivers.pass(100_000_000);
+  await drivers.advance(100_000_000);
   drivers.driver(other).submit(put('1'), (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length === 2);
   expect(answers).toMatchObject([{ type: 'refused' }, { type: 'ok', servedBy: leader }]);
 });
 
 test('a request that times out while held for a new leader is rejected', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const [target = leader] = others(drivers, leader);
   drivers.route = (_from, _to, bytes, arrive) => {
     const message = decodePeerMessage(bytes);
@@ -330,7 +339,7 @@ test('a request that times out while held for a new leader is rejected', async (
     // The target is elected, but its appends are dropped.
     if (!isAppend || message.message.term === 1) setImmediate(arrive);
   };
-  const answers: Answer[] = [];
+  const answers: StoreResponse[] = [];
   drivers.driver(leader).submit(transfer(target), () => {});
   drivers.driver(leader).submit(put('1'), (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length === 1);
@@ -338,7 +347,7 @@ test('a request that times out while held for a new leader is rejected', async (
 });
 
 test('malformed peer messages throw and change no state', async () => {
-  const { drivers, leader } = await upAndLeader();
+  const { drivers, leader } = await startCluster();
   const before = drivers.driver(leader).status();
   for (const bytes of [[], [9], [0], [0, 2, 1], [1, 0, 0], [2, 0, 0, 0, 0, 0, 0, 0, 1, 7]]) {
     expect(() =>
@@ -364,13 +373,13 @@ test('a lease read falls back to ReadIndex if the process pauses past the lease 
   });
   await drivers.startAll();
   const leader = await drivers.elect();
-  await drivers.ask(leader, leaseRead);
+  await drivers.request(leader, leaseRead);
   given.length = 0;
-  expect(await drivers.ask(leader, leaseRead)).toMatchObject({ type: 'ok', servedBy: leader });
+  expect(await drivers.request(leader, leaseRead)).toMatchObject({ type: 'ok', servedBy: leader });
   expect(given).toMatchObject([{ lease: true }]);
   given.length = 0;
   stoppedNs = 999_000_000;
-  const answers: Answer[] = [];
+  const answers: StoreResponse[] = [];
   drivers.driver(leader).submit(leaseRead, (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length > 0);
   expect(given, 'the read was resubmitted without the lease').toMatchObject([

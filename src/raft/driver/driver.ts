@@ -2,8 +2,8 @@ import type { CoreConfig } from '../core/core-config.ts';
 import { assert, assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { Configuration } from '../core/configuration.ts';
-import { makeRaftCore, type RaftCore, type Restored } from '../core/core.ts';
-import { patienceOf } from '../core/lease.ts';
+import { makeRaftCore, type RaftCore, type RestoredState } from '../core/core.ts';
+import { voteRefusalPeriodNs } from '../core/lease.ts';
 import type { Rules } from '../core/rules.ts';
 import {
   type ChangeProgress,
@@ -17,22 +17,22 @@ import {
   type Message,
   type NodeId,
   type Ready,
-  type Rejected,
+  type RejectedMessage,
   type RequestId,
   type Role,
   type Term,
-  type TransferEnd,
+  type TransferOutcome,
 } from '../core/types.ts';
 import type { Datum } from '../kv/datum.ts';
 import { encodeStamped } from '../kv/stamped-command.ts';
 import { StateMachine } from '../kv/state-machine.ts';
 import type { StateRules } from '../kv/state-rules.ts';
 import {
-  type ChangeAnswer,
+  type ChangeResponse,
   type MembershipChange,
   type MembersStatus,
   membersStatus,
-  REFUSALS,
+  CHANGE_REJECTION_MESSAGES,
 } from './membership.ts';
 import { BatchDelay } from './batch-delay.ts';
 import { LogClock } from './log-clock.ts';
@@ -42,9 +42,14 @@ import { decodePeerMessage, encodePeerMessage } from './peer-message.ts';
 import { PendingRequests } from './pending.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from './ports.ts';
 import { checkRestored } from './restored-check.ts';
-import { type Answer, CONSISTENCIES, type Consistency, type Request } from './requests.ts';
-import { findState, type FoundState, renewSnapshot, type SnapshotOwner } from './snapshot-files.ts';
-import { type SnapshotSettings, Snapshots, type SnapshotStatus } from './snapshots.ts';
+import { type StoreResponse, CONSISTENCIES, type Consistency, type Request } from './requests.ts';
+import {
+  recoverState,
+  type RecoveredState,
+  rewriteSnapshot,
+  type SnapshotOwner,
+} from './snapshot-files.ts';
+import { type SnapshotSettings, SnapshotManager, type SnapshotStatus } from './snapshots.ts';
 import { drawSalt, type FsyncMode, readWal, Wal, type WalRecords } from './wal.ts';
 import type { TornEnd } from './wal-segments.ts';
 
@@ -79,7 +84,7 @@ export interface DriverOptions {
    * Called when a peer message is ignored because it contradicts a committed entry. Without this
    * hook that is fatal, since only a bug can cause it.
    */
-  readonly onRejected?: (rejected: Rejected) => void;
+  readonly onRejected?: (rejected: RejectedMessage) => void;
   /** By default the node takes no snapshots, but it still installs those of a leader. */
   readonly snapshots?: SnapshotSettings;
   /** Returns this thread's CPU time. Defaults to the scheduler's clock, which is an upper bound. */
@@ -96,7 +101,7 @@ export interface DriverStatus {
   readonly log: { readonly firstIndex: LogIndex; readonly lastIndex: LogIndex };
   readonly members: MembersStatus;
   /** The number of responses to this node's clients, by outcome. */
-  readonly requests: Readonly<Record<Answer['type'], number>>;
+  readonly requests: Readonly<Record<StoreResponse['type'], number>>;
   /** The number of reads from clients and peers, by consistency level. */
   readonly reads: Readonly<Record<Consistency, number>>;
   /** The number of requests that await a response. */
@@ -112,28 +117,28 @@ export interface DriverStatus {
   readonly snapshot: SnapshotStatus;
 }
 
-function ownerOf({ clusterId, stateRules }: DriverOptions): SnapshotOwner {
+function snapshotOwner({ clusterId, stateRules }: DriverOptions): SnapshotOwner {
   return { clusterId, stateRules };
 }
 
 const NO_SNAPSHOTS: SnapshotSettings = { threshold: Infinity, trailing: 0 };
 const NO_CHANGE: Pick<WalRecords, 'base'> = {};
-const SETTLED: Pick<WalRecords, 'isNewcomer'> = { isNewcomer: false };
+const NEWCOMER_CLEARED: Pick<WalRecords, 'isNewcomer'> = { isNewcomer: false };
 
 function changeRecords({ type, base, configuration }: LogChange): WalRecords {
   return { base, configuration, ...(type === 'replaced' ? { isReplaced: true } : {}) };
 }
 
 const TICK: Input = { type: 'tick' };
-const NOT_LEADER: Answer = { type: 'refused', error: 'this node does not lead' };
-const NO_LEADER: Answer = { type: 'refused', error: 'no leader is known here' };
-const NOT_CAUGHT_UP: Answer = {
+const NOT_LEADER: StoreResponse = { type: 'refused', error: 'this node does not lead' };
+const NO_LEADER: StoreResponse = { type: 'refused', error: 'no leader is known here' };
+const NOT_CAUGHT_UP: StoreResponse = {
   type: 'refused',
   error: 'this node is being sent a snapshot, and has not caught up',
 };
-const NO_READ_INDEX: Answer = { type: 'refused', error: 'no leader confirmed the read' };
+const NO_READ_INDEX: StoreResponse = { type: 'refused', error: 'no leader confirmed the read' };
 
-function noConnection(leader: NodeId): Extract<ChangeAnswer, { readonly type: 'refused' }> {
+function noConnection(leader: NodeId): Extract<ChangeResponse, { readonly type: 'refused' }> {
   return { type: 'refused', error: `no connection to ${leader}` };
 }
 
@@ -150,7 +155,7 @@ function proposal(
 }
 
 /** Whether two vote messages are interchangeable, so that one of them can be dropped. */
-function isRepeated(a: Envelope, b: Envelope): boolean {
+function isDuplicateVoteMessage(a: Envelope, b: Envelope): boolean {
   if (a.to !== b.to || a.message.term !== b.message.term) return false;
   switch (a.message.type) {
     case 'request-vote':
@@ -185,10 +190,14 @@ export class Driver {
   readonly #wal: Wal;
   #newcomer: Newcomer | undefined;
   #machine: StateMachine;
-  readonly #snapshots: Snapshots;
+  readonly #snapshots: SnapshotManager;
   readonly #logClock: LogClock;
   readonly #pending: PendingRequests;
-  readonly #answered: Record<Answer['type'], number> = { ok: 0, refused: 0, unknown: 0 };
+  readonly #responseCounts: Record<StoreResponse['type'], number> = {
+    ok: 0,
+    refused: 0,
+    unknown: 0,
+  };
   readonly #reads = Object.fromEntries(CONSISTENCIES.map((name) => [name, 0])) as Record<
     Consistency,
     number
@@ -225,7 +234,7 @@ export class Driver {
   #heldMessages: { readonly until: number; readonly envelopes: readonly Envelope[] }[] = [];
   #fsyncDueNs = Infinity;
   /** The time at which a longer vote refusal period, promised before the restart, has expired. */
-  #lessPatientNs = Infinity;
+  #oldPromiseExpiryNs = Infinity;
 
   /** @throws WalDamage if the data directory is corrupt or belongs to another node */
   static async start(options: DriverOptions): Promise<{
@@ -242,7 +251,7 @@ export class Driver {
     const identity = { clusterId, node: config.id };
     const isOwn = options.rules.isOwnDirectory;
     const stored = await readWal(disk, { identity, configuration, isOwn });
-    const found = await findState(disk, ownerOf(options), stored);
+    const found = await recoverState(disk, snapshotOwner(options), stored);
     checkRestored(found.restored);
     // Everything above only reads the directory; the steps below modify it.
     const wal = await Wal.resume(
@@ -250,7 +259,7 @@ export class Driver {
       {
         identity,
         configuration,
-        patienceNs: patienceOf(config),
+        patienceNs: voteRefusalPeriodNs(config),
         fsync: options.fsync,
         salt: drawSalt(options.random.fork('wal')),
         onFailure: (error) => driver.#fail(error),
@@ -262,7 +271,7 @@ export class Driver {
     );
     for (const name of found.leftovers) await disk.remove(name);
     if (found.isLogReplaced && found.snapshot !== undefined) {
-      await renewSnapshot(disk, found.snapshot);
+      await rewriteSnapshot(disk, found.snapshot);
     }
     const { tornBytes } = stored;
     const { restored, damages, machine, isLogReplaced } = found;
@@ -275,20 +284,20 @@ export class Driver {
     return { driver, torn: stored.log.torn, damages, isNewcomer: wal.isNewcomer };
   }
 
-  private constructor(options: DriverOptions, core: RaftCore, wal: Wal, found: FoundState) {
+  private constructor(options: DriverOptions, core: RaftCore, wal: Wal, found: RecoveredState) {
     this.#options = options;
     this.#core = core;
     this.#wal = wal;
     this.#newcomer = wal.isNewcomer ? new Newcomer(options.config, options.rules) : undefined;
     this.#machine = found.machine;
     this.#lastApplied = found.restored.snapshot ?? found.restored.base;
-    this.#snapshots = new Snapshots(
+    this.#snapshots = new SnapshotManager(
       {
         settings: options.snapshots ?? NO_SNAPSHOTS,
         rules: options.rules,
         disk: options.disk,
         scheduler: options.scheduler,
-        owner: ownerOf(options),
+        owner: snapshotOwner(options),
         cpuNs: options.cpuNs ?? (() => options.scheduler.now()),
         retryNs: options.config.electionTimeout.minNs,
         send: (to, message) => this.#send(to, encodePeerMessage({ type: 'raft', message })),
@@ -303,8 +312,8 @@ export class Driver {
     );
     if (found.isLogReplaced) this.#replaceStoredLog(found.restored);
     const { patienceNs = 0 } = found.restored;
-    if (patienceNs > patienceOf(options.config)) {
-      this.#lessPatientNs = options.scheduler.now() + patienceNs;
+    if (patienceNs > voteRefusalPeriodNs(options.config)) {
+      this.#oldPromiseExpiryNs = options.scheduler.now() + patienceNs;
     }
     this.#pending = new PendingRequests({
       rules: options.rules,
@@ -315,7 +324,7 @@ export class Driver {
     });
     this.#delayed = new BatchDelay(options.batchDelayNs ?? 0);
     this.#logClock = new LogClock(options.scheduler.now());
-    this.#logClock.applied(this.#machine.timeMs, options.scheduler.now());
+    this.#logClock.onApplied(this.#machine.timeMs, options.scheduler.now());
     this.#state = core.step([], options.scheduler.now());
     options.onConfiguration?.(this.#state.configuration);
     if (options.fsync === 'interval') {
@@ -324,14 +333,14 @@ export class Driver {
   }
 
   /** Submits a client request. `done` is called exactly once, unless the node stops. */
-  submit(request: Request, done: (answer: Answer) => void): void {
-    const count = (answer: Answer): void => {
-      this.#answered[answer.type] += 1;
+  submit(request: Request, done: (answer: StoreResponse) => void): void {
+    const count = (answer: StoreResponse): void => {
+      this.#responseCounts[answer.type] += 1;
       done(answer);
     };
     const { leader, transferee } = this.#state;
     const isRead = request.type === 'read';
-    if (isRead && request.consistency === 'stale') return this.#take(request, count);
+    if (isRead && request.consistency === 'stale') return this.#handleLocally(request, count);
     if (leader === undefined) {
       // During a leadership transfer the request waits for the new leader.
       if (transferee === undefined) return count(NO_LEADER);
@@ -340,7 +349,7 @@ export class Driver {
       return this.#setTimer();
     }
     // Reads are served locally, once the node has applied the leader's read index.
-    if (isRead || leader === this.#options.config.id) return this.#take(request, count);
+    if (isRead || leader === this.#options.config.id) return this.#handleLocally(request, count);
     if (this.#options.followers === 'redirect') {
       return count({ type: 'refused', error: `${leader} leads`, leader });
     }
@@ -348,13 +357,13 @@ export class Driver {
   }
 
   /** Requests a new set of voters. `done` is called exactly once, unless the node stops. */
-  changeMembers(change: MembershipChange, done: (answer: ChangeAnswer) => void): void {
+  changeMembers(change: MembershipChange, done: (answer: ChangeResponse) => void): void {
     const { leader } = this.#state;
     if (leader === undefined) return done({ type: 'refused', error: 'no leader is known here' });
-    if (leader === this.#options.config.id) return this.#takeChange(change, done);
+    if (leader === this.#options.config.id) return this.#handleChangeLocally(change, done);
     const id = this.#pending.addChange(this.#options.scheduler.now(), done, leader);
     const isSent = this.#send(leader, encodePeerMessage({ type: 'forward-change', id, change }));
-    if (!isSent) this.#pending.answerChange(id, noConnection(leader));
+    if (!isSent) this.#pending.respondToChange(id, noConnection(leader));
     this.#setTimer();
   }
 
@@ -373,16 +382,16 @@ export class Driver {
       case 'forward':
         return this.#onForwarded(from, peerMessage.id, peerMessage.request);
       case 'answer':
-        return this.#pending.answerFrom(from, peerMessage.id, peerMessage.answer);
+        return this.#pending.respondFromPeer(from, peerMessage.id, peerMessage.answer);
       case 'forward-change':
-        return this.#takeChange(peerMessage.change, (answer) => {
+        return this.#handleChangeLocally(peerMessage.change, (answer) => {
           this.#send(
             from,
             encodePeerMessage({ type: 'change-answer', id: peerMessage.id, answer }),
           );
         });
       case 'change-answer':
-        return this.#pending.answerChangeFrom(from, peerMessage.id, peerMessage.answer);
+        return this.#pending.respondToChangeFromPeer(from, peerMessage.id, peerMessage.answer);
       default:
         return assertNever(peerMessage);
     }
@@ -415,7 +424,7 @@ export class Driver {
       lastApplied: this.#lastApplied.index,
       log: { firstIndex, lastIndex },
       members: membersStatus(this.#state),
-      requests: { ...this.#answered },
+      requests: { ...this.#responseCounts },
       reads: { ...this.#reads },
       pending: this.#pending.size,
       queues: {
@@ -430,16 +439,16 @@ export class Driver {
   }
 
   /** Handles a request on this node. The core rejects writes if the node is not the leader. */
-  #take(request: Request, done: (answer: Answer) => void): void {
+  #handleLocally(request: Request, done: (answer: StoreResponse) => void): void {
     if (request.type === 'read') this.#reads[request.consistency] += 1;
     if (request.type === 'read' && request.consistency === 'stale') {
       return done(this.#ok(this.#machine.read(request.key, request.of), true));
     }
     const id = this.#pending.add(request, this.#options.scheduler.now(), done);
-    this.#ask(id, request);
+    this.#submitToCore(id, request);
   }
 
-  #ask(id: RequestId, request: Request): void {
+  #submitToCore(id: RequestId, request: Request): void {
     switch (request.type) {
       case 'command': {
         const now = this.#options.scheduler.now();
@@ -463,37 +472,37 @@ export class Driver {
   }
 
   /** Rejects a new voter without a known address at once, since it could never catch up. */
-  #takeChange(change: MembershipChange, done: (answer: ChangeAnswer) => void): void {
+  #handleChangeLocally(change: MembershipChange, done: (answer: ChangeResponse) => void): void {
     const { network, scheduler, config } = this.#options;
     const { addresses } = this.#state.configuration;
-    const stranger = change.voters.find(
+    const unreachableVoter = change.voters.find(
       (voter) =>
         voter !== config.id &&
         network.knows?.(voter) === false &&
         !change.addresses.has(voter) &&
         !addresses.has(voter),
     );
-    if (stranger !== undefined) {
-      return done({ type: 'refused', error: `no address of ${stranger} is known` });
+    if (unreachableVoter !== undefined) {
+      return done({ type: 'refused', error: `no address of ${unreachableVoter} is known` });
     }
     const id = this.#pending.addChange(scheduler.now(), done);
     this.#enqueue({ type: 'change-configuration', id, ...change });
   }
 
-  #forward(leader: NodeId, request: Request, done: (answer: Answer) => void): void {
+  #forward(leader: NodeId, request: Request, done: (answer: StoreResponse) => void): void {
     const id = this.#pending.add(request, this.#options.scheduler.now(), done, leader);
     this.#sendForward(leader, id, request);
   }
 
   #sendForward(leader: NodeId, id: RequestId, request: Request): void {
     const isSent = this.#send(leader, encodePeerMessage({ type: 'forward', id, request }));
-    if (!isSent) this.#pending.answer(id, noConnection(leader));
+    if (!isSent) this.#pending.respond(id, noConnection(leader));
     this.#setTimer();
   }
 
   /** A forwarded request is not forwarded again, because two followers could form a loop. */
   #onForwarded(from: NodeId, id: number, request: Request): void {
-    this.#take(request, (answer) => {
+    this.#handleLocally(request, (answer) => {
       this.#send(from, encodePeerMessage({ type: 'answer', id, answer }));
     });
   }
@@ -520,14 +529,14 @@ export class Driver {
     try {
       const ready = this.#core.step(inputs, now);
       this.#options.observer?.stepped(inputs, ready);
-      this.#do(ready);
-      this.#snapshots.turn(inputs, ready, {
+      this.#processReady(ready);
+      this.#snapshots.afterStep(inputs, ready, {
         lastApplied: this.#lastApplied,
         machine: this.#machine,
       });
       if (now >= this.#snapshots.deadlineNs) this.#snapshots.tick();
       this.#pending.expire(now);
-      if (now >= this.#lessPatientNs) this.#storePatience();
+      if (now >= this.#oldPromiseExpiryNs) this.#persistVoteRefusalPeriod();
       if (now >= this.#fsyncDueNs) {
         this.#fsyncDueNs = now + this.#options.fsyncIntervalNs;
         void this.#wal.syncNow();
@@ -538,7 +547,7 @@ export class Driver {
     }
   }
 
-  #do(ready: Ready): void {
+  #processReady(ready: Ready): void {
     const isNew = ready.configuration !== this.#state.configuration;
     this.#state = ready;
     for (const rejected of ready.rejected) this.#onRejected(rejected);
@@ -555,24 +564,27 @@ export class Driver {
     if (ready.installed !== undefined) this.#install(ready.installed);
     for (const entry of ready.committed) this.#apply(entry);
     for (const id of ready.refused) this.#onRefused(id, ready);
-    if (ready.transferee === undefined && this.#pending.isHolding) this.#release(ready);
-    for (const id of ready.refusedReads) this.#pending.answer(id, NO_READ_INDEX);
-    for (const end of ready.transfers) this.#pending.answer(end.id, this.#transferAnswer(end));
+    if (ready.transferee === undefined && this.#pending.isHolding) this.#releaseHeldRequests(ready);
+    for (const id of ready.refusedReads) this.#pending.respond(id, NO_READ_INDEX);
+    for (const end of ready.transfers) this.#pending.respond(end.id, this.#transferAnswer(end));
     if (ready.committed.length > 0) {
-      this.#logClock.applied(this.#machine.timeMs, this.#options.scheduler.now());
+      this.#logClock.onApplied(this.#machine.timeMs, this.#options.scheduler.now());
     }
     for (const read of ready.reads) this.#readsToServe.push(read);
     this.#serveReads();
   }
 
   #onChange(change: ChangeProgress): void {
-    if (change.type === 'appended') return this.#pending.begun(change);
-    this.#pending.answerChange(change.id, { type: 'refused', error: REFUSALS[change.why] });
+    if (change.type === 'appended') return this.#pending.changeAppended(change);
+    this.#pending.respondToChange(change.id, {
+      type: 'refused',
+      error: CHANGE_REJECTION_MESSAGES[change.why],
+    });
   }
 
   /** During a leadership transfer, a rejected proposal waits for the new leader. */
   #onRefused(id: RequestId, { transferee }: Ready): void {
-    if (transferee === undefined) this.#pending.answer(id, NOT_LEADER);
+    if (transferee === undefined) this.#pending.respond(id, NOT_LEADER);
     else this.#pending.hold(id);
   }
 
@@ -581,26 +593,26 @@ export class Driver {
    * sent, so this is its first submission. Forwarding cannot loop, since each further hop needs
    * another transfer.
    */
-  #release({ leader }: Ready): void {
+  #releaseHeldRequests({ leader }: Ready): void {
     const isOwn = leader === this.#options.config.id;
     for (const { id, request } of this.#pending.release(isOwn ? undefined : leader)) {
-      if (leader === undefined) this.#pending.answer(id, NO_LEADER);
-      else if (isOwn || request.type === 'read') this.#ask(id, request);
+      if (leader === undefined) this.#pending.respond(id, NO_LEADER);
+      else if (isOwn || request.type === 'read') this.#submitToCore(id, request);
       else this.#sendForward(leader, id, request);
     }
   }
 
-  #transferAnswer(end: TransferEnd): Answer {
+  #transferAnswer(end: TransferOutcome): StoreResponse {
     return end.type === 'done' ? this.#ok(end.leader, true) : { type: end.type, error: end.why };
   }
 
   #persist(ready: Ready): void {
     const { hardState, entries, write, logChange } = ready;
-    const isSettled = this.#isSettledBy(ready);
+    const isSettled = this.#endsNewcomerState(ready);
     if (hardState !== undefined || entries.length > 0 || logChange !== undefined || isSettled) {
       this.#persisted += 1;
       const records = logChange === undefined ? NO_CHANGE : changeRecords(logChange);
-      const settled = isSettled ? SETTLED : undefined;
+      const settled = isSettled ? NEWCOMER_CLEARED : undefined;
       this.#wal.persist({ hardState, ...records, entries, ...settled }, () => {
         this.#onDurable(write);
         if (logChange !== undefined) this.#logChanged(logChange.base.index);
@@ -610,23 +622,23 @@ export class Driver {
     if (this.#durable === this.#persisted) {
       for (const envelope of ready.messagesAfterSync) this.#sendRaft(envelope);
     } else {
-      this.#hold(ready.messagesAfterSync);
+      this.#holdUntilDurable(ready.messagesAfterSync);
     }
   }
 
-  #isSettledBy(ready: Ready): boolean {
+  #endsNewcomerState(ready: Ready): boolean {
     if (this.#newcomer === undefined) return false;
     const lastApplied = ready.committed.at(-1) ?? ready.installed ?? this.#lastApplied;
-    if (!this.#newcomer.isSettledBy(ready, lastApplied)) return false;
+    if (!this.#newcomer.isCaughtUpAfter(ready, lastApplied)) return false;
     this.#newcomer = undefined;
     return true;
   }
 
   /** Holds messages until fsync. Retried vote messages are deduplicated while the disk is slow. */
-  #hold(envelopes: readonly Envelope[]): void {
+  #holdUntilDurable(envelopes: readonly Envelope[]): void {
     const isNew = (envelope: Envelope): boolean =>
       !this.#heldMessages.some((held) =>
-        held.envelopes.some((other) => isRepeated(envelope, other)),
+        held.envelopes.some((other) => isDuplicateVoteMessage(envelope, other)),
       );
     const added = envelopes.filter(isNew);
     if (added.length > 0) this.#heldMessages.push({ until: this.#persisted, envelopes: added });
@@ -645,7 +657,7 @@ export class Driver {
   }
 
   /** Records in the WAL that a snapshot replaced the log during startup. */
-  #replaceStoredLog({ hardState, base, configuration }: Restored): void {
+  #replaceStoredLog({ hardState, base, configuration }: RestoredState): void {
     this.#persisted += 1;
     this.#wal.persist({ hardState, base, isReplaced: true, configuration }, () => {
       this.#onDurable(undefined);
@@ -653,10 +665,10 @@ export class Driver {
     });
   }
 
-  #storePatience(): void {
-    this.#lessPatientNs = Infinity;
+  #persistVoteRefusalPeriod(): void {
+    this.#oldPromiseExpiryNs = Infinity;
     this.#persisted += 1;
-    const patienceNs = patienceOf(this.#options.config);
+    const patienceNs = voteRefusalPeriodNs(this.#options.config);
     this.#wal.persist({ patienceNs }, () => this.#onDurable(undefined));
   }
 
@@ -666,24 +678,27 @@ export class Driver {
    */
   #logChanged(base: LogIndex): void {
     if (this.#isStopped) return;
-    this.#wal.removeBehind(base);
+    this.#wal.removeUpTo(base);
     this.#snapshots.logChanged(base);
   }
 
   #install(last: LogPosition): void {
     this.#machine = this.#snapshots.install(last);
     this.#lastApplied = last;
-    this.#logClock.applied(this.#machine.timeMs, this.#options.scheduler.now());
+    this.#logClock.onApplied(this.#machine.timeMs, this.#options.scheduler.now());
     this.#pending.installed(last);
   }
 
   #sendRaft({ to, message }: Envelope): void {
-    if (this.#newcomer?.holdsBack(message) === true) return;
-    this.#send(to, encodePeerMessage({ type: 'raft', message: this.#readable(to, message) }));
+    if (this.#newcomer?.suppresses(message) === true) return;
+    this.#send(
+      to,
+      encodePeerMessage({ type: 'raft', message: this.#downgradeForPeer(to, message) }),
+    );
   }
 
   /** Removes the fields that a peer of an older version cannot decode. */
-  #readable(to: NodeId, message: Message): Message {
+  #downgradeForPeer(to: NodeId, message: Message): Message {
     const isOld = this.#options.network.readsPatience?.(to) === false;
     if (message.type !== 'append-response' || !isOld) return message;
     return { ...message, patienceNs: undefined };
@@ -706,7 +721,7 @@ export class Driver {
       if (!isReady) {
         const isReceivingSnapshot = this.#snapshots.isReceiving;
         const mayWait = this.#options.rules.mayAwaitState({ isReceivingSnapshot });
-        if (!mayWait) this.#pending.answer(id, NOT_CAUGHT_UP);
+        if (!mayWait) this.#pending.respond(id, NOT_CAUGHT_UP);
         return mayWait;
       }
       if (leaseEndNs !== undefined && !this.#holdsLease(leaseEndNs)) {
@@ -715,7 +730,7 @@ export class Driver {
       }
       const request = this.#pending.get(id);
       if (request?.type === 'read') {
-        this.#pending.answer(id, this.#ok(this.#machine.read(request.key, request.of), true));
+        this.#pending.respond(id, this.#ok(this.#machine.read(request.key, request.of), true));
       }
       return false;
     });
@@ -727,7 +742,7 @@ export class Driver {
     return this.#options.rules.holdsLease({ nowNs, leaseEndNs, isHandingOver: false });
   }
 
-  #onRejected(rejected: Rejected): void {
+  #onRejected(rejected: RejectedMessage): void {
     const { onRejected } = this.#options;
     assert(
       onRejected !== undefined,
@@ -736,7 +751,7 @@ export class Driver {
     onRejected(rejected);
   }
 
-  #ok(value: Datum, applied: boolean): Answer {
+  #ok(value: Datum, applied: boolean): StoreResponse {
     return {
       type: 'ok',
       value,

@@ -293,7 +293,7 @@ test('WAL records encode to their expected bytes', async () => {
 /**
  * A version 1 WAL with two incarnations in one segment, from when recovery reused the last segment.
  */
-const TWO_LIVES =
+const TWO_INCARNATIONS =
   '4757414c010100000000000000010000000c5564c2e64b5960d8010000000163000000026e314757414c' +
   '01010000000000000002000000274ad97d27b637b6ee020000000000000001000000026e310301000000' +
   '000000000000010000000000000001000000004757414c010100000000000000030000000daddd0a7623' +
@@ -305,10 +305,10 @@ test.each(['', '4757414c0101'])(
   async (torn) => {
     for (const isCutHalfway of [false, true]) {
       const disk = new MemoryDisk();
-      disk.append(segmentName(1), Buffer.from(TWO_LIVES + torn, 'hex'));
+      disk.append(segmentName(1), Buffer.from(TWO_INCARNATIONS + torn, 'hex'));
       // The old version truncated a torn segment before removing it.
       if (isCutHalfway) disk.append(segmentName(5), new Uint8Array(0));
-      for (let life = 0; life < 3; life++) {
+      for (let incarnation = 0; incarnation < 3; incarnation++) {
         const { restored } = await Wal.open(disk, {
           identity: { clusterId: 'c', node: nodeId('n1') },
           fsync: 'always',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ChangeAnswer } from './membership.ts';
+import type { ChangeResponse } from './membership.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
@@ -23,8 +23,8 @@ async function leaderlessMs(writers: number): Promise<number> {
     });
   };
   for (let i = 0; i < writers; i++) cluster.after((i * MS) / writers, write);
-  await cluster.pass(100 * MS);
-  const answers: ChangeAnswer[] = [];
+  await cluster.advance(100 * MS);
+  const answers: ChangeResponse[] = [];
   const change = { voters: others, addresses: new Map() };
   cluster.driver(leader).changeMembers(change, (answer) => void answers.push(answer));
   await cluster.runUntil(() => cluster.driver(leader).status().role !== 'leader');

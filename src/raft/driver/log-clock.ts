@@ -23,7 +23,7 @@ export class LogClock {
   }
 
   /** Advances the clock to the timestamp of an applied entry, if that is later. */
-  applied(timeMs: number, nowNs: number): void {
+  onApplied(timeMs: number, nowNs: number): void {
     if (timeMs <= this.readMs(nowNs)) return;
     this.#timeMs = timeMs;
     this.#atNs = nowNs;

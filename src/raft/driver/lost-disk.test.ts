@@ -7,7 +7,7 @@ import { ELECTION_NS } from '../core/testing/network.ts';
 import { type Entry, logIndex, type Message, nodeId, type NodeId, term } from '../core/types.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
-import { LoneDriver } from './testing/lone-driver.ts';
+import { SingleDriver } from './testing/single-driver.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import type { FsyncMode } from './wal.ts';
 
@@ -19,7 +19,7 @@ const put = (value: string): Request => ({
 });
 const READ: Request = { type: 'read', key: 'k', consistency: 'linearizable' };
 
-interface Lost {
+interface LostDiskFixture {
   readonly cluster: TestDrivers;
   /** The crashed node that alone has the acknowledged value. */
   readonly holder: NodeId;
@@ -29,7 +29,7 @@ interface Lost {
   readonly behind: NodeId;
 }
 
-async function lost(preVote: boolean): Promise<Lost> {
+async function loseOneDisk(preVote: boolean): Promise<LostDiskFixture> {
   const cluster = new TestDrivers(3, 'always', { config: { preVote } });
   await cluster.startAll();
   const holder = await cluster.elect();
@@ -41,7 +41,7 @@ async function lost(preVote: boolean): Promise<Lost> {
     behind: defined(behind, 'the cluster must have three nodes'),
   };
   cluster.crash(found.behind);
-  expect(await cluster.ask(holder, put('acknowledged'))).toMatchObject({ type: 'ok' });
+  expect(await cluster.request(holder, put('acknowledged'))).toMatchObject({ type: 'ok' });
   cluster.crash(found.forgetful);
   cluster.disks.set(found.forgetful, new MemoryDisk());
   cluster.crash(holder);
@@ -52,29 +52,29 @@ async function lost(preVote: boolean): Promise<Lost> {
 test.each([true, false])(
   'a voter that lost its disk does not elect a candidate that lacks acknowledged entries (preVote=%s)',
   async (preVote) => {
-    const { cluster, holder, forgetful, behind } = await lost(preVote);
+    const { cluster, holder, forgetful, behind } = await loseOneDisk(preVote);
     await cluster.start(behind);
-    await cluster.pass(30_000 * MS);
+    await cluster.advance(30_000 * MS);
     expect(cluster.leader, 'no running node has the value').toBeUndefined();
     // A restart must not lift the voting restriction.
     cluster.crash(forgetful);
     await cluster.start(forgetful);
-    await cluster.pass(30_000 * MS);
+    await cluster.advance(30_000 * MS);
     expect(cluster.leader).toBeUndefined();
 
     await cluster.start(holder);
     await cluster.runUntil(() => cluster.leader !== undefined);
     const leader = defined(cluster.leader, 'elected');
-    expect(await cluster.ask(leader, READ)).toMatchObject({ value: 'acknowledged' });
+    expect(await cluster.request(leader, READ)).toMatchObject({ value: 'acknowledged' });
   },
 );
 
 test('a voter that lost its disk votes again when a leader has brought it up to date', async () => {
-  const { cluster, holder, forgetful, behind } = await lost(true);
+  const { cluster, holder, forgetful, behind } = await loseOneDisk(true);
   await cluster.start(behind);
   await cluster.start(holder);
   await cluster.runUntil(() => cluster.leader !== undefined);
-  await cluster.pass(1000 * MS);
+  await cluster.advance(1000 * MS);
   const leader = defined(cluster.leader, 'elected');
   // The next election needs the vote of the node that lost its disk.
   cluster.crash(leader);
@@ -82,7 +82,7 @@ test('a voter that lost its disk votes again when a leader has brought it up to 
   await cluster.start(forgetful);
   await cluster.runUntil(() => cluster.leader !== undefined);
   const next = defined(cluster.leader, 'elected');
-  expect(await cluster.ask(next, READ)).toMatchObject({ value: 'acknowledged' });
+  expect(await cluster.request(next, READ)).toMatchObject({ value: 'acknowledged' });
 });
 
 test.each<FsyncMode>(['interval', 'never'])(
@@ -91,13 +91,13 @@ test.each<FsyncMode>(['interval', 'never'])(
     const cluster = new TestDrivers(3, fsync);
     await cluster.startAll();
     const leader = await cluster.elect();
-    expect(await cluster.ask(leader, put('v'))).toMatchObject({ type: 'ok' });
+    expect(await cluster.request(leader, put('v'))).toMatchObject({ type: 'ok' });
     // Only the leader's unsynced pages reach the disk.
     for (const id of cluster.ids) {
       cluster.crash(id, (unsynced) => (id === leader ? unsynced : new Uint8Array(0)));
     }
     await cluster.startAll();
-    expect(await cluster.ask(await cluster.elect(), put('w'))).toMatchObject({ type: 'ok' });
+    expect(await cluster.request(await cluster.elect(), put('w'))).toMatchObject({ type: 'ok' });
   },
 );
 
@@ -112,12 +112,14 @@ test('a majority of empty nodes bootstraps a cluster, which survives a power fai
   for (const id of [first, second])
     await cluster.start(defined(id, 'the cluster must have three nodes'));
   const leader = await cluster.elect();
-  expect(await cluster.ask(leader, put('v'))).toMatchObject({ type: 'ok' });
+  expect(await cluster.request(leader, put('v'))).toMatchObject({ type: 'ok' });
   await cluster.start(defined(third, 'the cluster must have three nodes'));
-  await cluster.pass(1000 * MS);
+  await cluster.advance(1000 * MS);
   cluster.crash(leader);
   await cluster.runUntil(() => cluster.leader !== undefined);
-  expect(await cluster.ask(defined(cluster.leader, 'elected'), READ)).toMatchObject({ value: 'v' });
+  expect(await cluster.request(defined(cluster.leader, 'elected'), READ)).toMatchObject({
+    value: 'v',
+  });
 });
 
 test('a new member that lags under load can vote once it is part of the joint configuration (§6)', async () => {
@@ -147,7 +149,7 @@ test('a new member that lags under load can vote once it is part of the joint co
   isOver = true;
   cluster.crash(old, (unsynced) => unsynced);
   await cluster.start(old);
-  await cluster.pass(30_000 * MS);
+  await cluster.advance(30_000 * MS);
   expect(cluster.leader, 'the two nodes can elect a leader').toBeDefined();
 });
 
@@ -159,91 +161,114 @@ const first = (at: number): Entry => ({
 });
 
 /** Returns the Raft messages that the node sent since the last call. */
-function said(one: LoneDriver): readonly Message[] {
-  return one.sent
+function takeSentMessages(node: SingleDriver): readonly Message[] {
+  return node.sent
     .splice(0)
     .flatMap(([, message]) => (message.type === 'raft' ? [message.message] : []));
 }
 
 /** Whether the node grants a transfer vote in term `at` to `n3`, whose log ends at `last`. */
-async function elects(one: LoneDriver, at: number, last: [number, number]): Promise<boolean> {
-  said(one);
-  await one.raft('n3', { ...requestVote(at, ...last), transfer: true });
-  return said(one).some((message) => message.type === 'vote-response' && message.granted);
+async function grantsVote(
+  node: SingleDriver,
+  at: number,
+  last: [number, number],
+): Promise<boolean> {
+  takeSentMessages(node);
+  await node.receiveRaft('n3', { ...requestVote(at, ...last), transfer: true });
+  return takeSentMessages(node).some(
+    (message) => message.type === 'vote-response' && message.granted,
+  );
 }
 
 test('a node that started empty votes for no non-empty log until a leader has sent it entries', async () => {
-  const one = await LoneDriver.start();
-  expect(await elects(one, 2, [1, 1])).toBe(false);
-  await one.raft('n2', append(3, [0, 0], {}));
-  expect(await elects(one, 4, [3, 1]), 'a heartbeat does not lift the restriction').toBe(false);
+  const node = await SingleDriver.start();
+  expect(await grantsVote(node, 2, [1, 1])).toBe(false);
+  await node.receiveRaft('n2', append(3, [0, 0], {}));
+  expect(await grantsVote(node, 4, [3, 1]), 'a heartbeat does not lift the restriction').toBe(
+    false,
+  );
 });
 
 test('a node that started empty votes for a candidate that has the commit index reported by its leader', async () => {
-  const one = await LoneDriver.start();
-  await one.raft('n2', append(1, [0, 0], {}));
-  await one.raft('n3', append(2, [0, 0], {}));
-  expect(await elects(one, 9, [1, 1]), 'a vote request does not lift the restriction').toBe(false);
-  await one.raft('n3', append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }));
-  expect(await elects(one, 3, [2, 4])).toBe(false);
-  expect(await elects(one, 3, [2, 5])).toBe(true);
-  expect(await elects(one, 4, [2, 4]), 'the restriction still applies after a vote').toBe(false);
-  await one.pass(3 * ELECTION_NS.maxNs);
+  const node = await SingleDriver.start();
+  await node.receiveRaft('n2', append(1, [0, 0], {}));
+  await node.receiveRaft('n3', append(2, [0, 0], {}));
+  expect(await grantsVote(node, 9, [1, 1]), 'a vote request does not lift the restriction').toBe(
+    false,
+  );
+  await node.receiveRaft(
+    'n3',
+    append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }),
+  );
+  expect(await grantsVote(node, 3, [2, 4])).toBe(false);
+  expect(await grantsVote(node, 3, [2, 5])).toBe(true);
+  expect(await grantsVote(node, 4, [2, 4]), 'the restriction still applies after a vote').toBe(
+    false,
+  );
+  await node.advance(3 * ELECTION_NS.maxNs);
   expect(
-    said(one).filter(({ type }) => type === 'request-vote'),
+    takeSentMessages(node).filter(({ type }) => type === 'request-vote'),
     'the node does not campaign either',
   ).toEqual([]);
 });
 
 test('a node that started empty remembers the highest reported commit index despite reordering', async () => {
-  const one = await LoneDriver.start();
-  await one.raft('n2', append(2, [0, 0], { leaderCommit: logIndex(5) }));
-  await one.raft('n2', append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }));
-  expect(await elects(one, 3, [2, 4])).toBe(false);
+  const node = await SingleDriver.start();
+  await node.receiveRaft('n2', append(2, [0, 0], { leaderCommit: logIndex(5) }));
+  await node.receiveRaft(
+    'n2',
+    append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }),
+  );
+  expect(await grantsVote(node, 3, [2, 4])).toBe(false);
 
-  const other = await LoneDriver.start();
+  const other = await SingleDriver.start();
   const fed = append(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
-  await other.raft('n2', fed, append(2, [0, 0], {}));
-  expect(await elects(other, 4, [3, 5]), 'a late message from an older term is ignored').toBe(true);
+  await other.receiveRaft('n2', fed, append(2, [0, 0], {}));
+  expect(await grantsVote(other, 4, [3, 5]), 'a late message from an older term is ignored').toBe(
+    true,
+  );
 });
 
 test('a node that started empty can still regain its vote after a message with a huge term (§5.1)', async () => {
-  const one = await LoneDriver.start();
-  await one.raft('n2', append(2 ** 50, [0, 0], {}));
-  const next = one.driver.status().term + 1;
+  const node = await SingleDriver.start();
+  await node.receiveRaft('n2', append(2 ** 50, [0, 0], {}));
+  const next = node.driver.status().term + 1;
   expect(next, 'the huge term was not adopted').toBeLessThan(2 ** 50);
-  await one.raft('n2', append(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }));
-  expect(await elects(one, next + 1, [next, 1])).toBe(true);
+  await node.receiveRaft(
+    'n2',
+    append(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }),
+  );
+  expect(await grantsVote(node, next + 1, [next, 1])).toBe(true);
 });
 
 test('a node that started empty ignores TimeoutNow', async () => {
-  const one = await LoneDriver.start();
-  await one.raft('n2', append(1, [0, 0], {}));
-  await one.raft('n2', { type: 'timeout-now', term: term(1) });
-  expect(one.driver.status()).toMatchObject({ role: 'follower', term: 1 });
-  expect(await elects(one, 3, [1, 1])).toBe(false);
+  const node = await SingleDriver.start();
+  await node.receiveRaft('n2', append(1, [0, 0], {}));
+  await node.receiveRaft('n2', { type: 'timeout-now', term: term(1) });
+  expect(node.driver.status()).toMatchObject({ role: 'follower', term: 1 });
+  expect(await grantsVote(node, 3, [1, 1])).toBe(false);
 });
 
 test.each([true, false])(
   'a node that takes part in the first election of a cluster has no voting restriction (preVote=%s)',
   async (preVote) => {
-    const asked = await LoneDriver.start({ config: { preVote } });
-    expect(await elects(asked, 1, [0, 0])).toBe(true);
-    expect(await elects(asked, 2, [1, 1])).toBe(true);
+    const voter = await SingleDriver.start({ config: { preVote } });
+    expect(await grantsVote(voter, 1, [0, 0])).toBe(true);
+    expect(await grantsVote(voter, 2, [1, 1])).toBe(true);
 
-    const standing = await LoneDriver.start({ config: { preVote } });
-    await standing.pass(ELECTION_NS.maxNs);
-    await standing.raft('n2', vote(1, true, true));
+    const standing = await SingleDriver.start({ config: { preVote } });
+    await standing.advance(ELECTION_NS.maxNs);
+    await standing.receiveRaft('n2', vote(1, true, true));
     expect(standing.driver.status()).toMatchObject({ role: 'candidate' });
     // Without PreVote the node has no evidence that the other logs are empty too.
-    expect(await elects(standing, 9, [1, 1])).toBe(preVote);
+    expect(await grantsVote(standing, 9, [1, 1])).toBe(preVote);
   },
 );
 
 test('the end of the voting restriction is persisted together with the entries that justify it', async () => {
   const stored: unknown[] = [];
   const nothing = (): void => {};
-  const one = await LoneDriver.start({
+  const node = await SingleDriver.start({
     observer: {
       restored: nothing,
       stepped: nothing,
@@ -253,6 +278,9 @@ test('the end of the voting restriction is persisted together with the entries t
     },
   });
   stored.length = 0;
-  await one.raft('n2', append(1, [0, 0], { entries: [first(1)], leaderCommit: logIndex(1) }));
+  await node.receiveRaft(
+    'n2',
+    append(1, [0, 0], { entries: [first(1)], leaderCommit: logIndex(1) }),
+  );
   expect(stored).toMatchObject([{ entries: [{ index: 1 }], isNewcomer: false }]);
 });

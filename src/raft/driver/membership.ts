@@ -9,7 +9,7 @@ export interface MembershipChange {
   readonly addresses: ReadonlyMap<NodeId, string>;
 }
 
-export type ChangeAnswer =
+export type ChangeResponse =
   /** C_new is committed at this index. */
   | { readonly type: 'ok'; readonly index: number }
   /** The request did not change the voters and never will. */
@@ -49,7 +49,7 @@ export function membersStatus(ready: {
 }
 
 /** The error message for each reason for which the core rejects a membership change. */
-export const REFUSALS: Readonly<Record<ChangeRefusal, string>> = {
+export const CHANGE_REJECTION_MESSAGES: Readonly<Record<ChangeRefusal, string>> = {
   'not-leader': 'this node does not lead',
   'change-under-way': 'another change of the membership is under way',
   'too-early': 'this leader has committed nothing in its term yet',
@@ -78,15 +78,15 @@ export function readChange(reader: ByteReader): MembershipChange {
   return { voters, addresses };
 }
 
-const TYPES = ['ok', 'refused', 'unknown'] as const satisfies readonly ChangeAnswer['type'][];
+const TYPES = ['ok', 'refused', 'unknown'] as const satisfies readonly ChangeResponse['type'][];
 
-export function writeChangeAnswer(writer: ByteWriter, answer: ChangeAnswer): void {
+export function writeChangeResponse(writer: ByteWriter, answer: ChangeResponse): void {
   writer.u8(TYPES.indexOf(answer.type));
   if (answer.type === 'ok') writer.u53(answer.index);
   else writer.text(answer.error);
 }
 
-export function readChangeAnswer(reader: ByteReader): ChangeAnswer {
+export function readChangeResponse(reader: ByteReader): ChangeResponse {
   const type = TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError('unknown membership change response type');
   return type === 'ok' ? { type, index: reader.u53() } : { type, error: reader.text() };

@@ -33,17 +33,18 @@ export class Newcomer {
 
   /** Whether to drop an incoming message because it would make the core vote or campaign. */
   ignores(message: Message): boolean {
-    if (message.type === 'append-entries') this.#hear(message.term, message.leaderCommit);
+    if (message.type === 'append-entries')
+      this.#recordLeaderCommit(message.term, message.leaderCommit);
     if (message.type === 'timeout-now') return true;
-    return this.#staysOut(message);
+    return this.#isForbiddenVoteRequest(message);
   }
 
   /** Whether to drop an outgoing vote request because this node may lack forgotten entries. */
-  holdsBack(message: Message): boolean {
-    return this.#staysOut(message);
+  suppresses(message: Message): boolean {
+    return this.#isForbiddenVoteRequest(message);
   }
 
-  #staysOut(message: Message): boolean {
+  #isForbiddenVoteRequest(message: Message): boolean {
     if (message.type !== 'request-vote') return false;
     const forgotten = this.#forgotten;
     return !this.#rules.newcomerMayElect({ candidateLog: message.lastLog, forgotten });
@@ -55,12 +56,12 @@ export class Newcomer {
    *
    * @param lastApplied - the last applied position after this step
    */
-  isSettledBy(ready: Ready, lastApplied: LogPosition): boolean {
-    if (ready.role === 'leader' || this.#helpsToBegin(ready)) return true;
+  isCaughtUpAfter(ready: Ready, lastApplied: LogPosition): boolean {
+    if (ready.role === 'leader' || this.#votesInFirstElection(ready)) return true;
     // The term was implausibly high, so the core dropped that message.
     if (this.#term !== undefined && this.#term > ready.term) this.#term = undefined;
-    const isFed = ready.entries.length > 0 || ready.installed !== undefined;
-    if (isFed && this.#term === ready.term && this.#forgotten?.term !== ready.term) {
+    const receivedEntries = ready.entries.length > 0 || ready.installed !== undefined;
+    if (receivedEntries && this.#term === ready.term && this.#forgotten?.term !== ready.term) {
       this.#forgotten = { term: ready.term, index: logIndex(this.#leaderCommit) };
     }
     // SAFETY (Raft §5.4.2): an entry of the leader's own term follows all entries committed
@@ -72,12 +73,12 @@ export class Newcomer {
    * Whether the node votes in a first election: for another node with an empty log, or for itself
    * after a majority of pre-votes.
    */
-  #helpsToBegin({ hardState, lastIndex }: Ready): boolean {
+  #votesInFirstElection({ hardState, lastIndex }: Ready): boolean {
     if (hardState?.votedFor === undefined || lastIndex > 0) return false;
     return hardState.votedFor !== this.#config.id || this.#config.preVote;
   }
 
-  #hear(at: Term, leaderCommit: number): void {
+  #recordLeaderCommit(at: Term, leaderCommit: number): void {
     if (this.#term !== undefined && at < this.#term) return;
     this.#leaderCommit =
       at === this.#term ? Math.max(this.#leaderCommit, leaderCommit) : leaderCommit;

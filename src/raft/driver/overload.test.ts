@@ -18,11 +18,12 @@ test('a cluster elects leaders again after messages with a huge term (§5.1)', a
   for (let times = 1; times <= 5; times++) {
     const message = { ...refusal, term: term(2 ** 52) };
     cluster.driver(leader).receive(other, encodePeerMessage({ type: 'raft', message }));
-    await cluster.pass(10_000 * MS);
+    await cluster.advance(10_000 * MS);
     expect(cluster.leader, `a leader exists after message ${times}`).toBeDefined();
   }
   const put = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } } as const;
-  for (const id of cluster.ids) expect(await cluster.ask(id, put)).toMatchObject({ type: 'ok' });
+  for (const id of cluster.ids)
+    expect(await cluster.request(id, put)).toMatchObject({ type: 'ok' });
 });
 
 test('a follower rejects 200,000 pending reads without crashing when it loses its leader', async () => {
@@ -41,7 +42,7 @@ test('a follower rejects 200,000 pending reads without crashing when it loses it
       if (type === 'refused') refused += 1;
     });
   }
-  await cluster.pass(3000 * MS);
+  await cluster.advance(3000 * MS);
   expect(cluster.fatal).toEqual([]);
   expect(refused).toBe(200_000);
 });

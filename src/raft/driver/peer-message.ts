@@ -3,19 +3,19 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { Message } from '../core/types.ts';
 import { readMessage, writeMessage } from './codec.ts';
 import {
-  type ChangeAnswer,
+  type ChangeResponse,
   type MembershipChange,
   readChange,
-  readChangeAnswer,
+  readChangeResponse,
   writeChange,
-  writeChangeAnswer,
+  writeChangeResponse,
 } from './membership.ts';
 import {
-  type Answer,
-  readAnswer,
+  type StoreResponse,
+  readResponse,
   readRequest,
   type Request,
-  writeAnswer,
+  writeResponse,
   writeRequest,
 } from './requests.ts';
 
@@ -23,9 +23,9 @@ import {
 export type PeerMessage =
   | { readonly type: 'raft'; readonly message: Message }
   | { readonly type: 'forward'; readonly id: number; readonly request: Request }
-  | { readonly type: 'answer'; readonly id: number; readonly answer: Answer }
+  | { readonly type: 'answer'; readonly id: number; readonly answer: StoreResponse }
   | { readonly type: 'forward-change'; readonly id: number; readonly change: MembershipChange }
-  | { readonly type: 'change-answer'; readonly id: number; readonly answer: ChangeAnswer };
+  | { readonly type: 'change-answer'; readonly id: number; readonly answer: ChangeResponse };
 
 const TYPES = [
   'raft',
@@ -50,13 +50,13 @@ export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
       break;
     case 'answer':
       writer.u53(peerMessage.id);
-      writeAnswer(writer, peerMessage.answer);
+      writeResponse(writer, peerMessage.answer);
       break;
     case 'forward-change':
       writeChange(writer.u53(peerMessage.id), peerMessage.change);
       break;
     case 'change-answer':
-      writeChangeAnswer(writer.u53(peerMessage.id), peerMessage.answer);
+      writeChangeResponse(writer.u53(peerMessage.id), peerMessage.answer);
       break;
     default:
       assertNever(peerMessage);
@@ -81,11 +81,11 @@ function readPeerMessage(reader: ByteReader, type: PeerMessage['type']): PeerMes
     case 'forward':
       return { type, id: reader.u53(), request: readRequest(reader) };
     case 'answer':
-      return { type, id: reader.u53(), answer: readAnswer(reader) };
+      return { type, id: reader.u53(), answer: readResponse(reader) };
     case 'forward-change':
       return { type, id: reader.u53(), change: readChange(reader) };
     case 'change-answer':
-      return { type, id: reader.u53(), answer: readChangeAnswer(reader) };
+      return { type, id: reader.u53(), answer: readChangeResponse(reader) };
     default:
       return assertNever(type);
   }

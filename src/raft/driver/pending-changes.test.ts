@@ -5,7 +5,7 @@ import { type Configuration, makeConfiguration } from '../core/configuration.ts'
 import { encodeConfiguration } from '../core/configuration-codec.ts';
 import { PAPER_RULES } from '../core/rules.ts';
 import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
-import type { ChangeAnswer } from './membership.ts';
+import type { ChangeResponse } from './membership.ts';
 import { PendingRequests } from './pending.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
@@ -15,8 +15,8 @@ const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const C_NEW = makeConfiguration([n1, n2]);
 const C_OLD_NEW = makeConfiguration([n1, n2], { outgoing: [n1] });
 
-function changing() {
-  const answers: ChangeAnswer[] = [];
+function makeFixture() {
+  const answers: ChangeResponse[] = [];
   const pending = new PendingRequests({
     rules: PAPER_RULES,
     requestTimeoutNs: 10,
@@ -24,10 +24,14 @@ function changing() {
     random: makeRandom('changes'),
     ok: () => ({ type: 'unknown', error: 'no command is applied here' }),
   });
-  const done = (answer: ChangeAnswer): void => void answers.push(answer);
+  const done = (answer: ChangeResponse): void => void answers.push(answer);
   /** Registers a change whose deciding entry was appended at `index`. */
   const appended = (index: number): void => {
-    pending.begun({ id: pending.addChange(0, done), index: logIndex(index), term: term(2) });
+    pending.changeAppended({
+      id: pending.addChange(0, done),
+      index: logIndex(index),
+      term: term(2),
+    });
   };
   return { answers, pending, done, appended };
 }
@@ -41,7 +45,7 @@ function committed(index: number, what?: Configuration, at = 2): Entry {
 }
 
 test('a membership change succeeds when C_new is committed, by any leader (§6)', () => {
-  const { answers, pending, appended } = changing();
+  const { answers, pending, appended } = makeFixture();
   appended(5);
   pending.applied(committed(4, C_NEW), undefined);
   pending.applied(committed(5, C_OLD_NEW), undefined);
@@ -53,14 +57,14 @@ test('a membership change succeeds when C_new is committed, by any leader (§6)'
 });
 
 test('a membership change that keeps the voters succeeds with its single entry (§6)', () => {
-  const { answers, pending, appended } = changing();
+  const { answers, pending, appended } = makeFixture();
   appended(5);
   pending.applied(committed(5, C_NEW), undefined);
   expect(answers).toEqual([{ type: 'ok', index: 5 }]);
 });
 
 test('a membership change is rejected when another entry is committed at its index (§5.3, §6)', () => {
-  const { answers, pending, appended } = changing();
+  const { answers, pending, appended } = makeFixture();
   appended(5);
   pending.applied(committed(5, C_NEW, 3), undefined);
   expect(answers).toMatchObject([{ type: 'refused' }]);
@@ -69,7 +73,7 @@ test('a membership change is rejected when another entry is committed at its ind
 
 test('a membership change has an unknown outcome when a snapshot covers its entry or C_new (§7)', () => {
   for (const isDecided of [false, true]) {
-    const { answers, pending, appended } = changing();
+    const { answers, pending, appended } = makeFixture();
     appended(5);
     if (isDecided) pending.applied(committed(5, C_OLD_NEW), undefined);
     pending.installed({ index: logIndex(7), term: term(3) });
@@ -80,7 +84,7 @@ test('a membership change has an unknown outcome when a snapshot covers its entr
 });
 
 test('a membership change has an unknown outcome when the re-elected node appends another at its index', () => {
-  const { answers, pending, appended } = changing();
+  const { answers, pending, appended } = makeFixture();
   appended(5);
   appended(5);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
@@ -89,15 +93,15 @@ test('a membership change has an unknown outcome when the re-elected node append
 });
 
 test('a forwarded membership change accepts a response only from its target, and times out as unknown', () => {
-  const { answers, pending, done } = changing();
+  const { answers, pending, done } = makeFixture();
   expect(pending.deadlineNs).toBe(Infinity);
   const [first, second] = [pending.addChange(0, done, n2), pending.addChange(10, done, n2)];
   expect(second).not.toBe(first);
   expect(pending).toMatchObject({ deadlineNs: 100, size: 2 });
-  const answer: ChangeAnswer = { type: 'ok', index: 3 };
-  pending.answerChangeFrom(n1, second, answer);
+  const answer: ChangeResponse = { type: 'ok', index: 3 };
+  pending.respondToChangeFromPeer(n1, second, answer);
   expect(answers).toEqual([]);
-  pending.answerChangeFrom(n2, second, answer);
+  pending.respondToChangeFromPeer(n2, second, answer);
   pending.expire(99);
   expect(answers.splice(0)).toEqual([answer]);
   pending.expire(100);
@@ -105,7 +109,7 @@ test('a forwarded membership change accepts a response only from its target, and
 });
 
 test('a membership change that commits after its timeout gets no second response', () => {
-  const { answers, pending, appended } = changing();
+  const { answers, pending, appended } = makeFixture();
   appended(5);
   pending.expire(100);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
@@ -127,24 +131,24 @@ test('a deposed leader that catches up by snapshot does not mistake a later chan
     isCut ||= cluster.driver(old).configuration.outgoing.length > 0;
     return isOver || !isCut || (from !== old && to !== old);
   };
-  const first: ChangeAnswer[] = [];
-  const asked = { voters: [old, other1], addresses: new Map() };
-  cluster.driver(old).changeMembers(asked, (answer) => void first.push(answer));
+  const first: ChangeResponse[] = [];
+  const requested = { voters: [old, other1], addresses: new Map() };
+  cluster.driver(old).changeMembers(requested, (answer) => void first.push(answer));
   await cluster.runUntil(() => leads() && cluster.driver(old).status().role !== 'leader');
   const leader = defined(cluster.leader, 'another node must be the leader');
   const put: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
   for (let i = 0; i < 30; i++) {
-    expect(await cluster.ask(leader, put)).toMatchObject({ type: 'ok' });
-    await cluster.pass(5 * MS);
+    expect(await cluster.request(leader, put)).toMatchObject({ type: 'ok' });
+    await cluster.advance(5 * MS);
   }
   isOver = true;
   await cluster.runUntil(() => cluster.driver(old).status().snapshot.installed === 1);
   // The new leader makes a different change.
-  const second: ChangeAnswer[] = [];
+  const second: ChangeResponse[] = [];
   const made = { voters: [old, other2], addresses: new Map() };
   cluster.driver(leader).changeMembers(made, (answer) => void second.push(answer));
   await cluster.runUntil(() => second.length > 0);
-  await cluster.pass(500 * MS);
+  await cluster.advance(500 * MS);
   expect(second).toMatchObject([{ type: 'ok' }]);
   expect(cluster.driver(old).configuration.voters).toEqual([old, other2]);
   expect(first).toMatchObject([{ type: 'unknown' }]);

@@ -7,7 +7,7 @@ import { type Input, logIndex, nodeId, term } from '../core/types.ts';
 import { BatchDelay } from './batch-delay.ts';
 import { LogClock } from './log-clock.ts';
 import { PendingRequests, TIMED_OUT } from './pending.ts';
-import type { Answer, Request } from './requests.ts';
+import type { StoreResponse, Request } from './requests.ts';
 
 const [n2, n3] = [nodeId('n2'), nodeId('n3')];
 const READ: Request = { type: 'read', key: 'k', consistency: 'linearizable' };
@@ -15,7 +15,7 @@ const DELETE: Request = { type: 'command', command: { type: 'delete', key: 'k' }
 
 /** Returns pending requests with a timeout of 100 ns, and their responses. */
 function pending() {
-  const answers: [string, Answer][] = [];
+  const answers: [string, StoreResponse][] = [];
   const requests = new PendingRequests({
     rules: PAPER_RULES,
     requestTimeoutNs: 100,
@@ -51,12 +51,12 @@ test('a request gets one response, and a forwarded one only from its target', ()
   const { answers, requests, add } = pending();
   const first = add('first', DELETE, 0, n2);
   const second = add('second', DELETE, 10, n2);
-  const answer: Answer = { type: 'unknown', error: 'who knows' };
-  requests.answerFrom(n3, second, answer);
+  const answer: StoreResponse = { type: 'unknown', error: 'who knows' };
+  requests.respondFromPeer(n3, second, answer);
   expect(answers).toEqual([]);
-  requests.answerFrom(n2, second, answer);
-  requests.answerFrom(n2, second, answer);
-  requests.answer(second, answer);
+  requests.respondFromPeer(n2, second, answer);
+  requests.respondFromPeer(n2, second, answer);
+  requests.respond(second, answer);
   expect(answers).toEqual([['second', answer]]);
   expect(requests).toMatchObject({ size: 1, deadlineNs: 100 });
   expect([requests.get(first), requests.get(second)]).toEqual([DELETE, undefined]);
@@ -77,15 +77,15 @@ test('held requests are released in arrival order and bound to the new leader', 
   ]);
   expect(requests.isHolding).toBe(false);
   expect(requests.release(n3)).toEqual([]);
-  const answer: Answer = { type: 'refused', error: 'no' };
-  requests.answerFrom(n3, two, answer);
-  requests.answerFrom(n3, three, answer);
+  const answer: StoreResponse = { type: 'refused', error: 'no' };
+  requests.respondFromPeer(n3, two, answer);
+  requests.respondFromPeer(n3, three, answer);
   expect(answers).toEqual([['3', answer]]);
   requests.hold(two);
   requests.hold(one);
-  requests.answer(two, answer);
+  requests.respond(two, answer);
   expect(requests.isHolding, 'one request is still held').toBe(true);
-  requests.answer(one, answer);
+  requests.respond(one, answer);
   expect(requests.isHolding).toBe(false);
 });
 
@@ -140,9 +140,9 @@ test('log time continues from the latest applied timestamp and never decreases',
   const ms = 1_000_000;
   const clock = new LogClock(5 * ms);
   expect(clock.readMs(8 * ms - 1)).toBe(2);
-  clock.applied(100, 8 * ms);
+  clock.onApplied(100, 8 * ms);
   expect(clock.readMs(10 * ms)).toBe(102);
-  clock.applied(101, 10 * ms);
+  clock.onApplied(101, 10 * ms);
   expect(clock.readMs(10 * ms), 'an earlier timestamp is ignored').toBe(102);
   expect(clock.readMs(0)).toBe(100);
 });

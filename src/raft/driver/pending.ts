@@ -4,17 +4,17 @@ import { decodeConfiguration } from '../core/configuration-codec.ts';
 import type { Rules } from '../core/rules.ts';
 import type { Entry, LogIndex, LogPosition, NodeId, RequestId } from '../core/types.ts';
 import type { Datum } from '../kv/datum.ts';
-import type { Applied } from '../kv/state-machine.ts';
+import type { ApplyOutcome } from '../kv/state-machine.ts';
 import { ConsecutiveMap } from './consecutive-map.ts';
-import type { ChangeAnswer } from './membership.ts';
-import type { Answer, Request } from './requests.ts';
+import type { ChangeResponse } from './membership.ts';
+import type { StoreResponse, Request } from './requests.ts';
 
 /** The error message for a request that timed out. */
 export const TIMED_OUT = 'no answer from the cluster in time';
 
-interface Waiting {
+interface PendingRequest {
   readonly request: Request;
-  readonly done: (response: Answer) => void;
+  readonly done: (response: StoreResponse) => void;
   readonly deadlineNs: number;
   /** The peer to which the request was forwarded; undefined if this node handles it. */
   forwardedTo: NodeId | undefined;
@@ -22,20 +22,20 @@ interface Waiting {
   isHeld: boolean;
 }
 
-interface WaitingChange {
-  readonly done: (response: ChangeAnswer) => void;
+interface PendingChange {
+  readonly done: (response: ChangeResponse) => void;
   readonly deadlineNs: number;
   readonly forwardedTo: NodeId | undefined;
 }
 
 /** The log position that decides the outcome of a request. */
-type Awaited = LogPosition & { readonly id: RequestId };
+type AwaitedEntry = LogPosition & { readonly id: RequestId };
 
 const TAKEN_OVER = 'another leader took over meanwhile';
 const NOT_COMMITTED = 'another leader took over and the entry was not committed';
 const REPLACED = 'a snapshot took the place of the log where this was proposed';
 
-export interface PendingParts {
+export interface PendingRequestsOptions {
   readonly rules: Pick<Rules, 'hidesOutcome'>;
   readonly requestTimeoutNs: number;
   readonly changeTimeoutNs: number;
@@ -45,7 +45,7 @@ export interface PendingParts {
    */
   readonly random: Random;
   /** Builds the response to a command that was just applied. */
-  readonly ok: (value: Datum, applied: boolean) => Answer;
+  readonly ok: (value: Datum, applied: boolean) => StoreResponse;
 }
 
 /**
@@ -56,22 +56,22 @@ export interface PendingParts {
  * snapshot covers that index, the outcome is unknown.
  */
 export class PendingRequests {
-  readonly #parts: PendingParts;
+  readonly #options: PendingRequestsOptions;
   /** All requests have the same timeout, so the oldest always expires first. */
-  readonly #requests: ConsecutiveMap<Waiting>;
+  readonly #requests: ConsecutiveMap<PendingRequest>;
   /** Changes can wait for an hour, which would bloat the ring buffer, so they have a map. */
-  readonly #changes = new Map<RequestId, WaitingChange>();
+  readonly #changes = new Map<RequestId, PendingChange>();
   /** The request that waits for each unapplied log index. */
-  readonly #entries = new Map<LogIndex, Awaited>();
+  readonly #entries = new Map<LogIndex, AwaitedEntry>();
   /** The membership change whose entry this node appended. There is at most one at a time (§6). */
-  #begun: Awaited | undefined;
+  #activeChange: AwaitedEntry | undefined;
   /** The deadline of the oldest request, cached because every turn reads it. */
   #deadlineNs = Infinity;
   #held = 0;
 
-  constructor(parts: PendingParts) {
-    this.#parts = parts;
-    const { random } = parts;
+  constructor(options: PendingRequestsOptions) {
+    this.#options = options;
+    const { random } = options;
     const firstId = random.integer(1, 2 ** 20) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
     this.#requests = new ConsecutiveMap(firstId);
   }
@@ -79,32 +79,32 @@ export class PendingRequests {
   add(
     request: Request,
     nowNs: number,
-    done: (response: Answer) => void,
+    done: (response: StoreResponse) => void,
     forwardedTo?: NodeId,
   ): RequestId {
-    const deadlineNs = nowNs + this.#parts.requestTimeoutNs;
+    const deadlineNs = nowNs + this.#options.requestTimeoutNs;
     if (this.#requests.size === 0) this.#deadlineNs = deadlineNs;
     return this.#requests.add({ request, done, deadlineNs, forwardedTo, isHeld: false });
   }
 
   addChange(
     nowNs: number,
-    done: (response: ChangeAnswer) => void,
+    done: (response: ChangeResponse) => void,
     forwardedTo?: NodeId,
   ): RequestId {
     const id = this.#requests.reserve();
-    const deadlineNs = nowNs + this.#parts.changeTimeoutNs;
+    const deadlineNs = nowNs + this.#options.changeTimeoutNs;
     this.#changes.set(id, { done, deadlineNs, forwardedTo });
     return id;
   }
 
   /** Accepts a response only from the peer to which the request was forwarded. */
-  answerFrom(peer: NodeId, id: RequestId, response: Answer): void {
-    if (this.#requests.get(id)?.forwardedTo === peer) this.answer(id, response);
+  respondFromPeer(peer: NodeId, id: RequestId, response: StoreResponse): void {
+    if (this.#requests.get(id)?.forwardedTo === peer) this.respond(id, response);
   }
 
-  answerChangeFrom(peer: NodeId, id: RequestId, response: ChangeAnswer): void {
-    if (this.#changes.get(id)?.forwardedTo === peer) this.answerChange(id, response);
+  respondToChangeFromPeer(peer: NodeId, id: RequestId, response: ChangeResponse): void {
+    if (this.#changes.get(id)?.forwardedTo === peer) this.respondToChange(id, response);
   }
 
   /** Holds a request that has had no effect yet until a leader is known. */
@@ -137,74 +137,75 @@ export class PendingRequests {
   }
 
   /** Records the log position of a proposal. */
-  appended(entry: Awaited): void {
+  appended(entry: AwaitedEntry): void {
     const before = this.#entries.get(entry.index);
     this.#entries.set(entry.index, entry);
-    if (before !== undefined) this.answer(before.id, { type: 'unknown', error: TAKEN_OVER });
+    if (before !== undefined) this.respond(before.id, { type: 'unknown', error: TAKEN_OVER });
   }
 
   /** Records the log position of a membership change. */
-  begun(change: Awaited): void {
-    const before = this.#begun;
-    this.#begun = change;
-    if (before !== undefined) this.answerChange(before.id, { type: 'unknown', error: TAKEN_OVER });
+  changeAppended(change: AwaitedEntry): void {
+    const before = this.#activeChange;
+    this.#activeChange = change;
+    if (before !== undefined)
+      this.respondToChange(before.id, { type: 'unknown', error: TAKEN_OVER });
   }
 
   /** Responds to the request that waits for the index of a newly applied entry. */
-  applied(entry: Entry, applied: Applied | undefined): void {
-    if (this.#begun !== undefined) this.#changeApplied(this.#begun, entry);
+  applied(entry: Entry, applied: ApplyOutcome | undefined): void {
+    if (this.#activeChange !== undefined) this.#changeApplied(this.#activeChange, entry);
     const awaited = this.#entries.get(entry.index);
     if (awaited === undefined) return;
     this.#entries.delete(entry.index);
     if (awaited.term !== entry.term || applied === undefined) {
       // SAFETY (Raft §5.3): another entry is committed at this index, so the proposal never will
       // be.
-      return this.answer(awaited.id, { type: 'refused', error: NOT_COMMITTED });
+      return this.respond(awaited.id, { type: 'refused', error: NOT_COMMITTED });
     }
     const { result } = applied;
-    if (result.type === 'refused') return this.answer(awaited.id, result);
-    this.answer(awaited.id, this.#parts.ok(result.value, result.applied));
+    if (result.type === 'refused') return this.respond(awaited.id, result);
+    this.respond(awaited.id, this.#options.ok(result.value, result.applied));
   }
 
   /** SAFETY (Raft §6): once C_old,new is committed every later leader has it, and appends C_new. */
-  #changeApplied({ id, index, term }: Awaited, entry: Entry): void {
+  #changeApplied({ id, index, term }: AwaitedEntry, entry: Entry): void {
     if (entry.index < index) return;
     if (entry.index === index && entry.term !== term) {
-      this.#begun = undefined;
-      return this.answerChange(id, { type: 'refused', error: NOT_COMMITTED });
+      this.#activeChange = undefined;
+      return this.respondToChange(id, { type: 'refused', error: NOT_COMMITTED });
     }
     if (entry.kind !== 'configuration' || isJoint(decodeConfiguration(entry.data))) return;
-    this.#begun = undefined;
-    this.answerChange(id, { type: 'ok', index: entry.index });
+    this.#activeChange = undefined;
+    this.respondToChange(id, { type: 'ok', index: entry.index });
   }
 
   /** Gives an unknown outcome to the requests whose entries an installed snapshot covers. */
   installed(last: LogPosition): void {
     const isHidden = (awaited: LogPosition): boolean =>
-      this.#parts.rules.hidesOutcome({ awaited: awaited.index, last: last.index });
-    if (this.#begun !== undefined && isHidden(this.#begun)) {
-      const { id } = this.#begun;
-      this.#begun = undefined;
-      this.answerChange(id, { type: 'unknown', error: REPLACED });
+      this.#options.rules.hidesOutcome({ awaited: awaited.index, last: last.index });
+    if (this.#activeChange !== undefined && isHidden(this.#activeChange)) {
+      const { id } = this.#activeChange;
+      this.#activeChange = undefined;
+      this.respondToChange(id, { type: 'unknown', error: REPLACED });
     }
     for (const awaited of this.#entries.values()) {
       if (!isHidden(awaited)) continue;
       this.#entries.delete(awaited.index);
-      this.answer(awaited.id, { type: 'unknown', error: REPLACED });
+      this.respond(awaited.id, { type: 'unknown', error: REPLACED });
     }
   }
 
   /** Does nothing if the request already has a response. */
-  answer(id: RequestId, response: Answer): void {
+  respond(id: RequestId, response: StoreResponse): void {
     const waiting = this.#requests.get(id);
     if (waiting === undefined) return;
     this.#requests.delete(id);
     if (waiting.isHeld) this.#held -= 1;
-    if (waiting.deadlineNs === this.#deadlineNs) this.#lookForOldest();
+    if (waiting.deadlineNs === this.#deadlineNs) this.#updateDeadline();
     waiting.done(response);
   }
 
-  answerChange(id: RequestId, response: ChangeAnswer): void {
+  respondToChange(id: RequestId, response: ChangeResponse): void {
     const waiting = this.#changes.get(id);
     if (waiting === undefined) return;
     this.#changes.delete(id);
@@ -224,20 +225,20 @@ export class PendingRequests {
     return earliestNs;
   }
 
-  #lookForOldest(): void {
+  #updateDeadline(): void {
     this.#deadlineNs = this.#requests.oldest?.deadlineNs ?? Infinity;
   }
 
   /** Times out overdue requests. Reads and held requests had no effect; all others are unknown. */
   expire(nowNs: number): void {
     for (const [id, { deadlineNs }] of this.#changes) {
-      if (deadlineNs <= nowNs) this.answerChange(id, { type: 'unknown', error: TIMED_OUT });
+      if (deadlineNs <= nowNs) this.respondToChange(id, { type: 'unknown', error: TIMED_OUT });
     }
     if (nowNs < this.#deadlineNs) return;
     for (const [id, { request, deadlineNs, isHeld }] of this.#requests.entries()) {
       if (deadlineNs > nowNs) return;
       const type = request.type === 'read' || isHeld ? 'refused' : 'unknown';
-      this.answer(id, { type, error: TIMED_OUT });
+      this.respond(id, { type, error: TIMED_OUT });
     }
   }
 }

@@ -1,6 +1,6 @@
-import type { Restored } from '../core/core.ts';
+import type { RestoredState } from '../core/core.ts';
 import type { Entry, Input, LogPosition, NodeId, Ready } from '../core/types.ts';
-import type { Applied, StateMachine } from '../kv/state-machine.ts';
+import type { ApplyOutcome, StateMachine } from '../kv/state-machine.ts';
 import type { WalRecords } from './wal.ts';
 
 /**
@@ -104,12 +104,12 @@ export type SnapshotEvent =
 /** Read-only hooks into a driver, for simulations and tests. */
 export interface DriverObserver {
   /** Called with the recovered state, before the first step. */
-  restored(restored: Restored, tornBytes: number): void;
+  restored(restored: RestoredState, tornBytes: number): void;
   /** Called after each step of the core, before its Ready is processed. */
   stepped(inputs: readonly Input[], ready: Ready): void;
   /** Called when a batch has been written, but not yet synced, up to byte `end` of a file. */
   written(file: string, end: number, records: readonly WalRecords[]): void;
   snapshot(event: SnapshotEvent): void;
   /** @param applied - the result, if the entry is a command */
-  applied(entry: Entry, applied: Applied | undefined): void;
+  applied(entry: Entry, applied: ApplyOutcome | undefined): void;
 }

@@ -5,7 +5,7 @@ import { nodeId } from '../core/types.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 import type { FsyncMode } from './wal.ts';
-import { encodeBatch, firstBatchOf, type Seal, WalDamage } from './wal-segments.ts';
+import { encodeBatch, parseSegmentName, type Seal, WalDamage } from './wal-segments.ts';
 
 const MS = 1_000_000;
 const n1 = nodeId('n1');
@@ -17,11 +17,11 @@ const put = (key: string, value: string): Request => ({
 });
 const read = (key: string): Request => ({ type: 'read', key, consistency: 'linearizable' });
 
-async function aloneWith(fsync: FsyncMode = 'always'): Promise<TestDrivers> {
+async function startSingleNode(fsync: FsyncMode = 'always'): Promise<TestDrivers> {
   const cluster = new TestDrivers(1, fsync);
   await cluster.startAll();
   await cluster.elect();
-  expect(await cluster.ask(n1, put('a', 'b'))).toMatchObject({ type: 'ok' });
+  expect(await cluster.request(n1, put('a', 'b'))).toMatchObject({ type: 'ok' });
   return cluster;
 }
 
@@ -33,7 +33,7 @@ async function tornWhileWriting(
 ): Promise<void> {
   defined(cluster.disks.get(n1), 'every node must have a disk').gate = new Promise(() => {});
   cluster.driver(n1).submit(put('k', value), () => {});
-  for (let i = 0; i < 5; i++) await cluster.pass(MS);
+  for (let i = 0; i < 5; i++) await cluster.advance(MS);
   cluster.crash(n1, survives);
 }
 
@@ -56,21 +56,21 @@ function forgedBatch(isSealed: boolean): string {
 const withoutEnd = (unsynced: Uint8Array): Uint8Array =>
   unsynced.slice(0, Math.max(0, unsynced.length - 10));
 /** Pages can reach the disk in any order. */
-const withoutBeginning = (unsynced: Uint8Array): Uint8Array =>
+const withoutStart = (unsynced: Uint8Array): Uint8Array =>
   unsynced.slice().fill(0, 0, Math.min(60, unsynced.length));
 
 test.each([
   ['version 1, torn end', forgedBatch(false), withoutEnd],
-  ['version 1, torn start', forgedBatch(false), withoutBeginning],
+  ['version 1, torn start', forgedBatch(false), withoutStart],
   ['guessed salt, torn end', forgedBatch(true), withoutEnd],
-  ['guessed salt, torn start', forgedBatch(true), withoutBeginning],
+  ['guessed salt, torn start', forgedBatch(true), withoutStart],
 ])(
   'a value that contains a forged WAL batch does not prevent recovery: %s',
   async (_, forged, survives) => {
-    const cluster = await aloneWith();
+    const cluster = await startSingleNode();
     await tornWhileWriting(cluster, `${'x'.repeat(100)}${forged}${'x'.repeat(100)}`, survives);
     await startAgain(cluster);
-    expect(await cluster.ask(n1, read('a'))).toMatchObject({ type: 'ok', value: 'b' });
+    expect(await cluster.request(n1, read('a'))).toMatchObject({ type: 'ok', value: 'b' });
   },
 );
 
@@ -81,19 +81,21 @@ const withoutSecondPage = (unsynced: Uint8Array): Uint8Array =>
 test.each<FsyncMode>(['interval', 'never'])(
   'a node with fsync=%s recovers from repeated power failures that lose a middle page',
   async (fsync) => {
-    const cluster = await aloneWith(fsync);
-    await cluster.pass(200 * MS);
-    for (let life = 1; life <= 3; life++) {
+    const cluster = await startSingleNode(fsync);
+    await cluster.advance(200 * MS);
+    for (let incarnation = 1; incarnation <= 3; incarnation++) {
       for (const value of ['1', '2', '3', '4']) {
-        const answer = await cluster.ask(n1, put('k', value.repeat(5000)));
+        const answer = await cluster.request(n1, put('k', value.repeat(5000)));
         expect(answer).toMatchObject({ type: 'ok' });
       }
       cluster.crash(n1, withoutSecondPage);
       await startAgain(cluster);
-      expect(await cluster.ask(n1, read('k'))).toMatchObject({ type: 'ok' });
+      expect(await cluster.request(n1, read('k'))).toMatchObject({ type: 'ok' });
       // Lost batch numbers are reused, so remnants of the old batches must be ignored.
-      expect(await cluster.ask(n1, put('life', `${life}`))).toMatchObject({ type: 'ok' });
-      await cluster.pass(200 * MS);
+      expect(await cluster.request(n1, put('life', `${incarnation}`))).toMatchObject({
+        type: 'ok',
+      });
+      await cluster.advance(200 * MS);
     }
   },
 );
@@ -112,12 +114,12 @@ test.each<FsyncMode>(['interval', 'never'])(
     const snapshots = { threshold: 7, trailing: 3 };
     const cluster = new TestDrivers(1, fsync, { snapshots, segmentBytesMax: 30_000 });
     await cluster.startAll();
-    for (let life = 0; life < 60; life++) {
+    for (let incarnation = 0; incarnation < 60; incarnation++) {
       await cluster.elect();
       for (let i = random.integer(0, 20); i > 0; i--) {
         const value = 'v'.repeat(random.integer(1, 6000));
-        expect(await cluster.ask(n1, put('k', value))).toMatchObject({ type: 'ok' });
-        await cluster.pass(random.integer(0, 30) * MS);
+        expect(await cluster.request(n1, put('k', value))).toMatchObject({ type: 'ok' });
+        await cluster.advance(random.integer(0, 30) * MS);
       }
       cluster.crash(n1, withoutSome);
       await cluster.start(n1);
@@ -127,15 +129,15 @@ test.each<FsyncMode>(['interval', 'never'])(
 );
 
 test('with fsync=interval recovery still detects corruption of synced data', async () => {
-  const cluster = await aloneWith('interval');
+  const cluster = await startSingleNode('interval');
   for (let i = 0; i < 3; i++) {
-    expect(await cluster.ask(n1, put('k', 'v'.repeat(100)))).toMatchObject({ type: 'ok' });
-    await cluster.pass(200 * MS);
+    expect(await cluster.request(n1, put('k', 'v'.repeat(100)))).toMatchObject({ type: 'ok' });
+    await cluster.advance(200 * MS);
   }
   cluster.crash(n1);
   const disk = defined(cluster.disks.get(n1), 'every node must have a disk');
   const segment = defined(
-    [...disk.files.keys()].find((name) => firstBatchOf(name) !== undefined),
+    [...disk.files.keys()].find((name) => parseSegmentName(name) !== undefined),
     'a log',
   );
   disk.damage(segment, 200);

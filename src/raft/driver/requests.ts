@@ -4,7 +4,7 @@ import { type NodeId, nodeId } from '../core/types.ts';
 import { type Command, decodeCommand, encodeCommand } from '../kv/commands.ts';
 import { type Datum, readDatum, writeDatum } from '../kv/datum.ts';
 import { readReason, type RefusalReason, writeReason } from '../kv/result.ts';
-import { type ReadOf, READS } from '../kv/state-machine.ts';
+import { type ReadTarget, READ_TARGETS } from '../kv/state-machine.ts';
 
 /**
  * The read consistency levels. `linearizable` uses ReadIndex. `stale` reads the local state.
@@ -33,7 +33,7 @@ export type Request =
   | {
       readonly type: 'read';
       /** The type of the object to read. Defaults to `value`. */
-      readonly of?: ReadOf;
+      readonly of?: ReadTarget;
       readonly key: string;
       readonly consistency: Consistency;
     }
@@ -47,7 +47,7 @@ export interface ServedBy {
   readonly appliedIndex: number;
 }
 
-export type Answer =
+export type StoreResponse =
   | ({
       readonly type: 'ok';
       /** The value read or the command's result; null for an absent key and for most commands. */
@@ -70,24 +70,24 @@ export type Answer =
   | { readonly type: 'unknown'; readonly error: string };
 
 /** The wire tags of the request types. */
-const FORM = { command: 0, readValue: 1, read: 2, commandOfSession: 3, transfer: 4 };
+const REQUEST_TAGS = { command: 0, readValue: 1, read: 2, commandOfSession: 3, transfer: 4 };
 
 export function writeRequest(writer: ByteWriter, request: Request): void {
   if (request.type === 'read') {
     const { of = 'value', key, consistency } = request;
-    if (of === 'value') writer.u8(FORM.readValue);
-    else writer.u8(FORM.read).u8(READS.indexOf(of));
+    if (of === 'value') writer.u8(REQUEST_TAGS.readValue);
+    else writer.u8(REQUEST_TAGS.read).u8(READ_TARGETS.indexOf(of));
     writer.u8(CONSISTENCIES.indexOf(consistency)).text(key);
     return;
   }
   if (request.type === 'transfer') {
-    writer.u8(FORM.transfer).text(request.to ?? '');
+    writer.u8(REQUEST_TAGS.transfer).text(request.to ?? '');
     return;
   }
   const { session, command } = request;
-  if (session === undefined) writer.u8(FORM.command);
+  if (session === undefined) writer.u8(REQUEST_TAGS.command);
   else {
-    writer.u8(FORM.commandOfSession).u53(session.id).u53(session.sequence);
+    writer.u8(REQUEST_TAGS.commandOfSession).u53(session.id).u53(session.sequence);
     writer.u53(session.acknowledged);
   }
   writer.block(encodeCommand(command));
@@ -96,43 +96,46 @@ export function writeRequest(writer: ByteWriter, request: Request): void {
 export function readRequest(reader: ByteReader): Request {
   const form = reader.u8();
   switch (form) {
-    case FORM.command:
+    case REQUEST_TAGS.command:
       return { type: 'command', command: decodeCommand(reader.blockInPlace()) };
-    case FORM.transfer: {
+    case REQUEST_TAGS.transfer: {
       const to = reader.text();
       return { type: 'transfer', to: to === '' ? undefined : nodeId(to) };
     }
-    case FORM.commandOfSession: {
+    case REQUEST_TAGS.commandOfSession: {
       const session = { id: reader.u53(), sequence: reader.u53(), acknowledged: reader.u53() };
       return { type: 'command', command: decodeCommand(reader.blockInPlace()), session };
     }
-    case FORM.readValue:
-      return { type: 'read', ...readWhat(reader) };
-    case FORM.read: {
-      const of = READS[reader.u8()];
+    case REQUEST_TAGS.readValue:
+      return { type: 'read', ...readKeyAndConsistency(reader) };
+    case REQUEST_TAGS.read: {
+      const of = READ_TARGETS[reader.u8()];
       if (of === undefined) throw new DecodeError('unknown object type in read request');
-      return { type: 'read', of, ...readWhat(reader) };
+      return { type: 'read', of, ...readKeyAndConsistency(reader) };
     }
     default:
       throw new DecodeError(`unknown request type ${form}`);
   }
 }
 
-function readWhat(reader: ByteReader): { readonly key: string; readonly consistency: Consistency } {
+function readKeyAndConsistency(reader: ByteReader): {
+  readonly key: string;
+  readonly consistency: Consistency;
+} {
   const consistency = CONSISTENCIES[reader.u8()];
   if (consistency === undefined) throw new DecodeError('unknown read consistency');
   return { key: reader.text(), consistency };
 }
 
-const ANSWER_FORMS = ['ok', 'refused', 'unknown', 'refused-with-reason'] as const;
+const RESPONSE_TAGS = ['ok', 'refused', 'unknown', 'refused-with-reason'] as const;
 
-export function writeAnswer(writer: ByteWriter, answer: Answer): void {
+export function writeResponse(writer: ByteWriter, answer: StoreResponse): void {
   if (answer.type === 'refused' && answer.reason !== undefined) {
-    writeReason(writer.u8(ANSWER_FORMS.indexOf('refused-with-reason')), answer.reason);
+    writeReason(writer.u8(RESPONSE_TAGS.indexOf('refused-with-reason')), answer.reason);
     writer.text(answer.error);
     return;
   }
-  writer.u8(ANSWER_FORMS.indexOf(answer.type));
+  writer.u8(RESPONSE_TAGS.indexOf(answer.type));
   if (answer.type !== 'ok') {
     writer.text(answer.error);
     return;
@@ -142,8 +145,8 @@ export function writeAnswer(writer: ByteWriter, answer: Answer): void {
   writer.u53(answer.term).u53(answer.appliedIndex);
 }
 
-export function readAnswer(reader: ByteReader): Answer {
-  const form = ANSWER_FORMS[reader.u8()];
+export function readResponse(reader: ByteReader): StoreResponse {
+  const form = RESPONSE_TAGS[reader.u8()];
   switch (form) {
     case 'ok':
       return {

@@ -1,5 +1,5 @@
 import { DecodeError } from '../../lib/bytes.ts';
-import type { Restored } from '../core/core.ts';
+import type { RestoredState } from '../core/core.ts';
 import type { LogPosition } from '../core/types.ts';
 import { checkEntry } from './peer-check.ts';
 import { WalDamage } from './wal-segments.ts';
@@ -10,7 +10,7 @@ import { WalDamage } from './wal-segments.ts';
  *
  * @throws WalDamage that names the entry
  */
-export function checkRestored({ hardState, base, entries }: Restored): void {
+export function checkRestored({ hardState, base, entries }: RestoredState): void {
   let before: LogPosition = base;
   for (const entry of entries) {
     const { index, term } = entry;

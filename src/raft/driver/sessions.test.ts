@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Command } from '../kv/commands.ts';
 import { LogClock } from './log-clock.ts';
-import type { Answer, Request } from './requests.ts';
+import type { StoreResponse, Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
 const MS = 1_000_000;
@@ -19,7 +19,7 @@ async function begin(expiryMs: number) {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
   const leader = await drivers.elect();
-  const opened = await drivers.ask(leader, {
+  const opened = await drivers.request(leader, {
     type: 'command',
     command: { type: 'open-session', expiryMs },
   });
@@ -35,20 +35,20 @@ async function begin(expiryMs: number) {
   };
 }
 
-const ok = (value: unknown) => expect.objectContaining({ type: 'ok', value }) as Answer;
+const ok = (value: unknown) => expect.objectContaining({ type: 'ok', value }) as StoreResponse;
 
 test('a write retried on every node takes effect once and always gets the same response (thesis §6.3)', async () => {
   const { drivers, id, leader } = await begin(60_000);
   for (const node of [...drivers.ids, ...drivers.ids]) {
-    expect(await drivers.ask(node, write(id, 1))).toEqual(ok(1));
+    expect(await drivers.request(node, write(id, 1))).toEqual(ok(1));
   }
-  expect(await drivers.ask(leader, VALUE)).toEqual(ok('1'));
+  expect(await drivers.request(leader, VALUE)).toEqual(ok('1'));
 });
 
 test('a retry that arrives before the original is applied is logged but has no effect (thesis §6.3)', async () => {
   const { drivers, id, leader, follower } = await begin(60_000);
   const before = drivers.driver(leader).status().lastApplied;
-  const answers: Answer[] = [];
+  const answers: StoreResponse[] = [];
   for (const node of [leader, follower, leader]) {
     drivers.driver(node).submit(write(id, 1), (answer) => answers.push(answer));
   }
@@ -63,40 +63,45 @@ test('a write retried after a leader crash gets the response of the original (th
   drivers.driver(leader).submit(write(id, 1), () => (isAnswered = true));
   // The entry reaches the followers, but the leader crashes before it sees their responses.
   drivers.isOpen = (_, to) => to !== leader;
-  await drivers.pass(20 * MS);
+  await drivers.advance(20 * MS);
   expect(isAnswered).toBe(false);
   drivers.crash(leader);
   drivers.isOpen = () => true;
   await drivers.runUntil(() => drivers.leader !== undefined && drivers.leader !== leader);
-  await drivers.pass(500 * MS);
-  expect(await drivers.ask(follower, write(id, 1))).toEqual(ok(1));
-  expect(await drivers.ask(follower, write(id, 2))).toEqual(ok(2));
+  await drivers.advance(500 * MS);
+  expect(await drivers.request(follower, write(id, 1))).toEqual(ok(1));
+  expect(await drivers.request(follower, write(id, 2))).toEqual(ok(2));
 });
 
 test('a write in an expired session is rejected on every node, even after a restart (thesis §6.3)', async () => {
   const { drivers, id, leader } = await begin(2000);
-  await drivers.ask(leader, write(id, 1));
-  await drivers.pass(1500 * MS);
-  expect(await drivers.ask(leader, write(id, 2)), 'the session has not expired yet').toEqual(ok(2));
-  await drivers.pass(2500 * MS);
+  await drivers.request(leader, write(id, 1));
+  await drivers.advance(1500 * MS);
+  expect(await drivers.request(leader, write(id, 2)), 'the session has not expired yet').toEqual(
+    ok(2),
+  );
+  await drivers.advance(2500 * MS);
   const over = { type: 'refused', reason: 'session' };
   for (const node of drivers.ids) {
-    expect(await drivers.ask(node, write(id, 2))).toMatchObject(over);
+    expect(await drivers.request(node, write(id, 2))).toMatchObject(over);
   }
   for (const node of drivers.ids) drivers.crash(node);
   for (const node of drivers.ids) await drivers.start(node);
   await drivers.elect();
-  expect(await drivers.ask(defined(drivers.leader, 'elected'), write(id, 3))).toMatchObject(over);
+  expect(await drivers.request(defined(drivers.leader, 'elected'), write(id, 3))).toMatchObject(
+    over,
+  );
 });
 
 test('session responses survive a restart of all nodes', async () => {
   const { drivers, id, leader } = await begin(60_000);
-  for (let sequence = 1; sequence <= 5; sequence++) await drivers.ask(leader, write(id, sequence));
+  for (let sequence = 1; sequence <= 5; sequence++)
+    await drivers.request(leader, write(id, sequence));
   for (const node of drivers.ids) drivers.crash(node);
   for (const node of drivers.ids) await drivers.start(node);
   const next = await drivers.elect();
   for (let sequence = 1; sequence <= 5; sequence++) {
-    expect(await drivers.ask(next, write(id, sequence))).toEqual(ok(sequence));
+    expect(await drivers.request(next, write(id, sequence))).toEqual(ok(sequence));
   }
 });
 
@@ -106,14 +111,14 @@ test('a lock survives a leader crash until its TTL has passed in log time', asyn
     type: 'command',
     command: { type: 'acquire', key: 'l', owner: 'me', ttlMs: 20_000 },
   });
-  const first = await drivers.ask(leader, acquire());
+  const first = await drivers.request(leader, acquire());
   expect(first).toMatchObject({ type: 'ok', applied: true });
   drivers.crash(leader);
   await drivers.runUntil(() => drivers.leader !== undefined && drivers.leader !== leader);
-  await drivers.pass(1000 * MS);
-  expect(await drivers.ask(follower, acquire())).toMatchObject({ type: 'ok', applied: false });
-  await drivers.pass(20_000 * MS);
-  const second = await drivers.ask(follower, acquire());
+  await drivers.advance(1000 * MS);
+  expect(await drivers.request(follower, acquire())).toMatchObject({ type: 'ok', applied: false });
+  await drivers.advance(20_000 * MS);
+  const second = await drivers.request(follower, acquire());
   expect(second).toMatchObject({ type: 'ok', applied: true });
   const tokens = [first, second].map((answer) => (answer?.type === 'ok' ? answer.value : null));
   expect(Number(tokens[1])).toBeGreaterThan(Number(tokens[0]));
@@ -121,9 +126,12 @@ test('a lock survives a leader crash until its TTL has passed in log time', asyn
 
 test('a state machine rejection keeps its reason when it is forwarded through a follower', async () => {
   const { drivers, leader, follower, other } = await begin(60_000);
-  await drivers.ask(leader, { type: 'command', command: { type: 'put', key: 'n', value: 'x' } });
+  await drivers.request(leader, {
+    type: 'command',
+    command: { type: 'put', key: 'n', value: 'x' },
+  });
   for (const node of [leader, follower, other] satisfies NodeId[]) {
-    expect(await drivers.ask(node, { type: 'command', command: INCR })).toEqual({
+    expect(await drivers.request(node, { type: 'command', command: INCR })).toEqual({
       type: 'refused',
       reason: 'conflict',
       error: expect.stringContaining('integer'),
@@ -134,18 +142,18 @@ test('a state machine rejection keeps its reason when it is forwarded through a 
 test('log time advances from the latest applied timestamp at the rate of the local clock', () => {
   const clock = new LogClock(5e12);
   expect(clock.readMs(5e12 + 3 * MS)).toBe(3);
-  clock.applied(1000, 5e12 + 4 * MS);
+  clock.onApplied(1000, 5e12 + 4 * MS);
   expect(clock.readMs(5e12 + 4 * MS)).toBe(1000);
   expect(clock.readMs(5e12 + 6 * MS + 1)).toBe(1002);
 });
 
 test('log time does not go backwards after an older timestamp or a local clock jump', () => {
   const clock = new LogClock(0);
-  clock.applied(1000, 0);
+  clock.onApplied(1000, 0);
   expect(clock.readMs(500 * MS)).toBe(1500);
-  clock.applied(1200, 500 * MS);
+  clock.onApplied(1200, 500 * MS);
   expect(clock.readMs(500 * MS)).toBe(1500);
   expect(clock.readMs(-7 * MS)).toBe(1000);
-  clock.applied(Number.MAX_SAFE_INTEGER, 600 * MS);
+  clock.onApplied(Number.MAX_SAFE_INTEGER, 600 * MS);
   expect(clock.readMs(9e15)).toBe(Number.MAX_SAFE_INTEGER);
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Restored } from '../core/core.ts';
+import type { RestoredState } from '../core/core.ts';
 import { logOf } from '../core/testing/network.ts';
 import { type HardState, type LogPosition, nodeId, term } from '../core/types.ts';
-import { findState, renewSnapshot } from './snapshot-files.ts';
+import { recoverState, rewriteSnapshot } from './snapshot-files.ts';
 import { snapshotName, SnapshotWriter } from './snapshot-format.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import { positionAt, SNAPSHOT_CONFIGURATION, snapshotOf } from './testing/snapshots.ts';
@@ -19,7 +19,7 @@ function diskWith(...snapshots: readonly LogPosition[]): MemoryDisk {
 }
 
 /** Returns an uncompacted log with entries of the given terms. */
-function logWith(terms: readonly number[], hardState: HardState): Restored {
+function logWith(terms: readonly number[], hardState: HardState): RestoredState {
   return { hardState, base: START, entries: logOf(...terms) };
 }
 
@@ -27,8 +27,8 @@ function voted(at: number): HardState {
   return { term: term(at), votedFor: nodeId('n2') };
 }
 
-async function find(disk: MemoryDisk, restored: Restored, clusterId = 'c') {
-  return findState(disk, { clusterId }, { names: await disk.list(), restored });
+async function find(disk: MemoryDisk, restored: RestoredState, clusterId = 'c') {
+  return recoverState(disk, { clusterId }, { names: await disk.list(), restored });
 }
 
 test('recovery picks the snapshot with the highest index, whatever the order of the files (§7)', async () => {
@@ -66,13 +66,13 @@ test.each([
       entries: [],
       snapshot: last,
     };
-    for (const [stored, kept] of [
+    for (const [stored, expectedHardState] of [
       [voted(3), voted(3)],
       [voted(2), { term: term(3), votedFor: undefined }],
     ] as const) {
       const found = await find(diskWith(last), logWith(terms, stored));
       expect(found.isLogReplaced).toBe(true);
-      expect(found.restored).toEqual({ hardState: kept, ...replaced });
+      expect(found.restored).toEqual({ hardState: expectedHardState, ...replaced });
     }
   },
 );
@@ -104,7 +104,7 @@ test('a snapshot without state records counts as corrupt', async () => {
   const last = positionAt(3, 1);
   const writer = new SnapshotWriter();
   const head = { clusterId: 'c', last, configuration: SNAPSHOT_CONFIGURATION };
-  for (const piece of [writer.head(head), writer.end()]) disk.append(snapshotName(last), piece);
+  for (const record of [writer.head(head), writer.end()]) disk.append(snapshotName(last), record);
   const { damages } = await find(disk, logWith([1, 1, 1], voted(1)));
   expect(damages).toHaveLength(1);
 });
@@ -131,7 +131,7 @@ test('a rewritten snapshot has the same bytes and a durable name (Rebello et al.
   const disk = new MemoryDisk();
   disk.append(name, bytes);
   const snapshot = { name, last, configuration: SNAPSHOT_CONFIGURATION, bytes: bytes.length };
-  await renewSnapshot(disk, snapshot);
+  await rewriteSnapshot(disk, snapshot);
   expect([...disk.files.keys()]).toEqual([name]);
   expect(disk.syncs, 'the copy is synced after each MiB and at the end').toBe(3);
   const { files } = disk.afterCrash();

@@ -1,4 +1,4 @@
-import type { Restored } from '../core/core.ts';
+import type { RestoredState } from '../core/core.ts';
 import type { Configuration } from '../core/configuration.ts';
 import type { LogPosition } from '../core/types.ts';
 import { assert } from '../../lib/assert.ts';
@@ -6,8 +6,14 @@ import { DecodeError } from '../../lib/bytes.ts';
 import { StateMachine } from '../kv/state-machine.ts';
 import type { StateRules } from '../kv/state-rules.ts';
 import type { Disk } from './ports.ts';
-import { isPart, partName, positionOf, SnapshotDamage, SnapshotReader } from './snapshot-format.ts';
-import { SnapshotPart } from './snapshot-part.ts';
+import {
+  isPartialSnapshotName,
+  partialSnapshotName,
+  parseSnapshotName,
+  SnapshotDamage,
+  SnapshotReader,
+} from './snapshot-format.ts';
+import { PartialSnapshot } from './partial-snapshot.ts';
 import { WalDamage } from './wal-segments.ts';
 
 /** The cluster that a snapshot must belong to, and the rules for the restored state machine. */
@@ -32,12 +38,12 @@ export interface StoredSnapshot extends SnapshotFile {
 }
 
 /** The state that a node recovers from its snapshots and its WAL. */
-export interface FoundState {
+export interface RecoveredState {
   readonly machine: StateMachine;
   /** The snapshot that `machine` was restored from, if any. */
   readonly snapshot: StoredSnapshot | undefined;
   /** The initial state of the Raft core. */
-  readonly restored: Restored;
+  readonly restored: RestoredState;
   /** Whether the log lacked the snapshot's last entry and was discarded. */
   readonly isLogReplaced: boolean;
   /** The remaining snapshots, which are older or corrupt. */
@@ -58,11 +64,14 @@ const READ_BYTES = 256 * 1024;
  *
  * @throws WalDamage if no snapshot covers the entries before the log; also disk errors
  */
-export async function findState(
+export async function recoverState(
   disk: Disk,
   owner: SnapshotOwner,
-  { names, restored: stored }: { readonly names: readonly string[]; readonly restored: Restored },
-): Promise<FoundState> {
+  {
+    names,
+    restored: stored,
+  }: { readonly names: readonly string[]; readonly restored: RestoredState },
+): Promise<RecoveredState> {
   const damages: string[] = [];
   const others: SnapshotFile[] = [];
   let found: { machine: StateMachine; snapshot: StoredSnapshot } | undefined;
@@ -79,9 +88,10 @@ export async function findState(
       others.push({ ...file, isDamaged: true });
     }
   }
-  const beside = { others, leftovers: names.filter(isPart), damages };
-  if (found !== undefined) return { ...found, ...joined(stored, found.snapshot), ...beside };
-  refuseWithout(stored, damages);
+  const beside = { others, leftovers: names.filter(isPartialSnapshotName), damages };
+  if (found !== undefined)
+    return { ...found, ...combineWithLog(stored, found.snapshot), ...beside };
+  requireCompleteLog(stored, damages);
   const machine = new StateMachine(owner.stateRules);
   return { machine, snapshot: undefined, restored: stored, isLogReplaced: false, ...beside };
 }
@@ -89,13 +99,13 @@ export async function findState(
 function newestFirst(names: readonly string[]): readonly SnapshotFile[] {
   return names
     .flatMap((name) => {
-      const last = positionOf(name);
+      const last = parseSnapshotName(name);
       return last === undefined ? [] : [{ name, last }];
     })
     .toSorted((a, b) => b.last.index - a.last.index || b.last.term - a.last.term);
 }
 
-function refuseWithout({ base }: Restored, damages: readonly string[]): void {
+function requireCompleteLog({ base }: RestoredState, damages: readonly string[]): void {
   if (base.index === 0) return;
   const why =
     damages.length === 0
@@ -108,10 +118,10 @@ function refuseWithout({ base }: Restored, damages: readonly string[]): void {
  * SAFETY (Raft §7): a snapshot covers only committed entries. If the log lacks or contradicts its
  * last entry, this node has acknowledged no later entry, so the log can be discarded.
  */
-function joined(
-  stored: Restored,
+function combineWithLog(
+  stored: RestoredState,
   { last, configuration }: StoredSnapshot,
-): Pick<FoundState, 'restored' | 'isLogReplaced'> {
+): Pick<RecoveredState, 'restored' | 'isLogReplaced'> {
   const at = last.index - stored.base.index;
   const held = at === 0 ? stored.base : stored.entries[at - 1];
   if (held?.term === last.term) {
@@ -132,7 +142,7 @@ async function restore(
   { name, last }: SnapshotFile,
   owner: SnapshotOwner,
 ): Promise<{ machine: StateMachine; snapshot: StoredSnapshot }> {
-  const restoring = new Restoring(owner, last);
+  const restoring = new SnapshotRestorer(owner, last);
   let offset = 0;
   for (;;) {
     const bytes = await disk.readAt(name, offset, READ_BYTES);
@@ -154,8 +164,8 @@ async function restore(
  *
  * @throws disk errors, which lose no data
  */
-export async function renewSnapshot(disk: Disk, { name, bytes }: StoredSnapshot): Promise<void> {
-  const part = new SnapshotPart(disk, partName('renewed', 1));
+export async function rewriteSnapshot(disk: Disk, { name, bytes }: StoredSnapshot): Promise<void> {
+  const part = new PartialSnapshot(disk, partialSnapshotName('renewed', 1));
   while (part.bytes < bytes) {
     const read = await disk.readAt(name, part.bytes, READ_BYTES);
     assert(read.length > 0, 'the snapshot file must not shrink during startup');
@@ -166,7 +176,7 @@ export async function renewSnapshot(disk: Disk, { name, bytes }: StoredSnapshot)
 }
 
 /** Builds a state machine incrementally from the bytes of a snapshot. */
-export class Restoring {
+export class SnapshotRestorer {
   readonly #rows: ReturnType<typeof StateMachine.restoring>;
   readonly #reader: SnapshotReader;
   #configuration: Configuration | undefined;

@@ -2,39 +2,43 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeConfiguration } from '../core/configuration.ts';
 import { logIndex, nodeId, term } from '../core/types.ts';
-import { fileOf, type Piece, piecesOf } from '../../dev/fuzz/raft/snapshot-pieces.ts';
+import {
+  joinChunks,
+  type SnapshotChunk,
+  splitChunks,
+} from '../../dev/fuzz/raft/snapshot-chunks.ts';
 import {
   SnapshotDamage,
-  type SnapshotHead,
+  type SnapshotHeader,
   SnapshotReader,
   SnapshotWriter,
 } from './snapshot-format.ts';
 
-const HEAD: SnapshotHead = {
+const HEAD: SnapshotHeader = {
   clusterId: 'c',
   last: { index: logIndex(9), term: term(3) },
   configuration: makeConfiguration([nodeId('n1')]),
 };
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-function written(rows: readonly Uint8Array[]): Uint8Array {
+function encodeSnapshot(rows: readonly Uint8Array[]): Uint8Array {
   const writer = new SnapshotWriter();
-  const pieces = [writer.head(HEAD), ...rows.flatMap((one) => [writer.state(one), one])];
-  return Buffer.concat([...pieces, writer.end()]);
+  const records = [writer.head(HEAD), ...rows.flatMap((one) => [writer.state(one), one])];
+  return Buffer.concat([...records, writer.end()]);
 }
 
 /** @param cuts - the offsets at which the bytes are split into chunks */
 function read(
   bytes: Uint8Array,
   cuts: readonly number[] = [],
-): { head: SnapshotHead | undefined; rows: string[] } {
-  const found: { head: SnapshotHead | undefined; rows: string[] } = { head: undefined, rows: [] };
+): { head: SnapshotHeader | undefined; rows: string[] } {
+  const found: { head: SnapshotHeader | undefined; rows: string[] } = { head: undefined, rows: [] };
   const reader = new SnapshotReader({
     onHead: (head) => void (found.head = head),
     onState: (rows) => void found.rows.push(hexOf(rows)),
   });
-  const places = [0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length];
-  const sorted = places.toSorted((a, b) => a - b);
+  const offsets = [0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length];
+  const sorted = offsets.toSorted((a, b) => a - b);
   for (const [at, from] of sorted.entries()) reader.push(bytes.subarray(from, sorted[at + 1]));
   reader.finish();
   return found;
@@ -43,7 +47,7 @@ function read(
 const anyRows = fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 6 });
 
 test('a snapshot encodes to its expected bytes', () => {
-  expect(hexOf(written([Uint8Array.of(1, 2, 3)]))).toMatchInlineSnapshot(
+  expect(hexOf(encodeSnapshot([Uint8Array.of(1, 2, 3)]))).toMatchInlineSnapshot(
     `"47534e5001000000000000002d20a05faa3c2f31fa010000000163000000000000000900000000000000030100000001000000026e3100000000000000000000000047534e50020000000100000003f130f21e5e82ade801020347534e50030000000200000008b6ef4061ed81a1fb000000000000005a"`,
   );
 });
@@ -51,7 +55,7 @@ test('a snapshot encodes to its expected bytes', () => {
 test('a snapshot round-trips however its bytes are split into chunks', () => {
   fc.assert(
     fc.property(anyRows, fc.array(fc.nat(), { maxLength: 8 }), (rows, cuts) => {
-      expect(read(written(rows), cuts)).toEqual({ head: HEAD, rows: rows.map(hexOf) });
+      expect(read(encodeSnapshot(rows), cuts)).toEqual({ head: HEAD, rows: rows.map(hexOf) });
     }),
   );
 });
@@ -59,7 +63,7 @@ test('a snapshot round-trips however its bytes are split into chunks', () => {
 test('any flipped bit in a snapshot is detected and reported with a byte offset', () => {
   fc.assert(
     fc.property(anyRows, fc.nat(), fc.nat(7), (rows, where, bit) => {
-      const bytes = written(rows);
+      const bytes = encodeSnapshot(rows);
       const at = where % bytes.length;
       bytes[at] = (bytes[at] ?? 0) ^ (1 << bit);
       expect(() => read(bytes)).toThrow(SnapshotDamage);
@@ -75,7 +79,7 @@ test('a snapshot that is truncated or has trailing bytes is rejected', () => {
       fc.nat(),
       fc.uint8Array({ minLength: 1, maxLength: 40 }),
       (rows, cut, more) => {
-        const bytes = written(rows);
+        const bytes = encodeSnapshot(rows);
         expect(() => read(bytes.subarray(0, cut % bytes.length))).toThrow(SnapshotDamage);
         expect(() => read(Buffer.concat([bytes, more]))).toThrow(SnapshotDamage);
       },
@@ -87,21 +91,24 @@ test('a mix of valid records from two snapshots is rejected', () => {
   const [one, other] = [
     [1, 2],
     [8, 2],
-  ].map((ends) => written(ends.map((value) => Uint8Array.of(value)))) as [Uint8Array, Uint8Array];
-  const pieces = (bytes: Uint8Array): Uint8Array[] => {
+  ].map((ends) => encodeSnapshot(ends.map((value) => Uint8Array.of(value)))) as [
+    Uint8Array,
+    Uint8Array,
+  ];
+  const records = (bytes: Uint8Array): Uint8Array[] => {
     const starts = [...bytes.keys()].filter(
       (at) => bytes.subarray(at, at + 4).join() === '71,83,78,80',
     );
     return starts.map((at, i) => bytes.subarray(at, starts[i + 1]));
   };
-  const mixed = pieces(one).with(1, pieces(other)[1] ?? one);
+  const mixed = records(one).with(1, records(other)[1] ?? one);
   expect(mixed).toHaveLength(4);
   expect(() => read(Buffer.concat(mixed))).toThrow(SnapshotDamage);
 });
 
 test('the reader reports each complete snapshot record and stops before a corrupt one', () => {
   const rows = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
-  const bytes = written(rows);
+  const bytes = encodeSnapshot(rows);
   bytes[bytes.length - 35] = (bytes[bytes.length - 35] ?? 0) ^ 1;
   const found: string[] = [];
   const reader = new SnapshotReader({
@@ -113,32 +120,36 @@ test('the reader reports each complete snapshot record and stops before a corrup
 });
 
 /** The records of a snapshot with one row: header, state and end. */
-const PIECES = piecesOf(written([Uint8Array.of(7)])) as readonly [Piece, Piece, Piece];
-const [HEAD_PIECE, STATE_PIECE, END_PIECE] = PIECES;
-const END_AT = fileOf([HEAD_PIECE, STATE_PIECE]).length;
+const RECORDS = splitChunks(encodeSnapshot([Uint8Array.of(7)])) as readonly [
+  SnapshotChunk,
+  SnapshotChunk,
+  SnapshotChunk,
+];
+const [HEADER_RECORD, STATE_RECORD, END_RECORD] = RECORDS;
+const END_AT = joinChunks([HEADER_RECORD, STATE_RECORD]).length;
 
-test.each<[string, readonly Piece[]]>([
-  ['after the end record', [...PIECES, { ...STATE_PIECE, number: 3 }]],
-  ['kind 1 at position 1', [HEAD_PIECE, { ...HEAD_PIECE, number: 1 }]],
-  ['kind 2 at position 0', [{ ...STATE_PIECE, number: 0 }]],
-  ['record kind 4', [HEAD_PIECE, { ...STATE_PIECE, kind: 4 }]],
-  ['88 preceding bytes', [HEAD_PIECE, { ...END_PIECE, number: 1 }]],
-  ['version 2', [{ ...HEAD_PIECE, payload: HEAD_PIECE.payload.slice().fill(2, 0, 1) }]],
-])('an invalid snapshot record is rejected despite valid checksums: %s', (why, pieces) => {
-  expect(fileOf(PIECES)).toEqual(Uint8Array.from(written([Uint8Array.of(7)])));
-  expect(() => read(fileOf(pieces))).toThrow(SnapshotDamage);
-  expect(() => read(fileOf(pieces))).toThrow(why);
+test.each<[string, readonly SnapshotChunk[]]>([
+  ['after the end record', [...RECORDS, { ...STATE_RECORD, number: 3 }]],
+  ['kind 1 at position 1', [HEADER_RECORD, { ...HEADER_RECORD, number: 1 }]],
+  ['kind 2 at position 0', [{ ...STATE_RECORD, number: 0 }]],
+  ['record kind 4', [HEADER_RECORD, { ...STATE_RECORD, kind: 4 }]],
+  ['88 preceding bytes', [HEADER_RECORD, { ...END_RECORD, number: 1 }]],
+  ['version 2', [{ ...HEADER_RECORD, payload: HEADER_RECORD.payload.slice().fill(2, 0, 1) }]],
+])('an invalid snapshot record is rejected despite valid checksums: %s', (why, records) => {
+  expect(joinChunks(RECORDS)).toEqual(Uint8Array.from(encodeSnapshot([Uint8Array.of(7)])));
+  expect(() => read(joinChunks(records))).toThrow(SnapshotDamage);
+  expect(() => read(joinChunks(records))).toThrow(why);
 });
 
 test('a snapshot header or end record with trailing payload bytes is rejected', () => {
-  for (const [place, start] of [
+  for (const [position, start] of [
     [0, 0],
     [2, END_AT],
   ] as const) {
-    const pieces = PIECES.map((piece, i) =>
-      i === place ? { ...piece, payload: Uint8Array.of(...piece.payload, 0) } : piece,
+    const records = RECORDS.map((record, i) =>
+      i === position ? { ...record, payload: Uint8Array.of(...record.payload, 0) } : record,
     );
-    expect(() => read(fileOf(pieces))).toThrow(`at byte ${start}: `);
+    expect(() => read(joinChunks(records))).toThrow(`at byte ${start}: `);
   }
 });
 
@@ -150,5 +161,5 @@ test('an unrelated error in a callback is not reported as snapshot corruption', 
     },
     onState: () => {},
   });
-  expect(() => reader.push(written([]))).toThrow(bug);
+  expect(() => reader.push(encodeSnapshot([]))).toThrow(bug);
 });

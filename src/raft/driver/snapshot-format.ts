@@ -29,12 +29,12 @@ const VERSION = 1;
 const KIND_HEAD = 1;
 const KIND_STATE = 2;
 const KIND_END = 3;
-const PIECE_HEADER_BYTES = 21;
+const RECORD_HEADER_BYTES = 21;
 const CHAIN_AT = 17;
 /** Far above the size of any real record; a larger length field means corruption. */
 const PAYLOAD_BYTES_MAX = 64 * 1024 * 1024;
 
-export interface SnapshotHead {
+export interface SnapshotHeader {
   readonly clusterId: string;
   /** The last log position that the snapshot covers. */
   readonly last: LogPosition;
@@ -49,11 +49,11 @@ export class SnapshotWriter {
   /** The number of bytes encoded so far. */
   bytes = 0;
 
-  head({ clusterId, last, configuration }: SnapshotHead): Uint8Array {
+  head({ clusterId, last, configuration }: SnapshotHeader): Uint8Array {
     const writer = new ByteWriter();
     writer.u8(VERSION).text(clusterId).u53(last.index).u53(last.term);
     writeConfiguration(writer, configuration);
-    return this.#piece(KIND_HEAD, writer.finish());
+    return this.#record(KIND_HEAD, writer.finish());
   }
 
   /**
@@ -66,24 +66,24 @@ export class SnapshotWriter {
   }
 
   end(): Uint8Array {
-    return this.#piece(KIND_END, new ByteWriter().u53(this.bytes).finish());
+    return this.#record(KIND_END, new ByteWriter().u53(this.bytes).finish());
   }
 
-  #piece(kind: number, payload: Uint8Array): Uint8Array {
+  #record(kind: number, payload: Uint8Array): Uint8Array {
     return this.#header(kind, payload).raw(payload).finish();
   }
 
   #header(kind: number, payload: Uint8Array): ByteWriter {
-    const writer = new ByteWriter(PIECE_HEADER_BYTES);
+    const writer = new ByteWriter(RECORD_HEADER_BYTES);
     writer.u32(MAGIC).u8(kind).u32(this.#number).u32(payload.length).u32(crc32c(payload));
-    this.#chain = chained(this.#chain, writer.finish());
+    this.#chain = chainChecksum(this.#chain, writer.finish());
     this.#number += 1;
-    this.bytes += PIECE_HEADER_BYTES + payload.length;
+    this.bytes += RECORD_HEADER_BYTES + payload.length;
     return writer.u32(this.#chain);
   }
 }
 
-function chained(before: number, header: Uint8Array): number {
+function chainChecksum(before: number, header: Uint8Array): number {
   return crc32c(new ByteWriter().u32(before).raw(header).finish());
 }
 
@@ -94,22 +94,22 @@ export class SnapshotDamage extends Error {
 
 /** Decodes a snapshot from chunks of any size, and reports each record once it is complete. */
 export class SnapshotReader {
-  readonly #onHead: (head: SnapshotHead) => void;
+  readonly #onHead: (head: SnapshotHeader) => void;
   readonly #onState: (rows: Uint8Array) => void;
   #rest: Uint8Array = new Uint8Array(0);
   #number = 0;
   #chain = 0;
   /** The total size of the complete records so far. */
   #bytes = 0;
-  #isWhole = false;
+  #isComplete = false;
 
   /** Both callbacks may throw a DecodeError. The rows are valid only during the call. */
-  constructor(parts: {
-    readonly onHead: (head: SnapshotHead) => void;
+  constructor(callbacks: {
+    readonly onHead: (head: SnapshotHeader) => void;
     readonly onState: (rows: Uint8Array) => void;
   }) {
-    this.#onHead = parts.onHead;
-    this.#onState = parts.onState;
+    this.#onHead = callbacks.onHead;
+    this.#onState = callbacks.onState;
   }
 
   /** @throws SnapshotDamage, after which the reader is unusable */
@@ -121,43 +121,44 @@ export class SnapshotReader {
       all.set(bytes, this.#rest.length);
     }
     let at = 0;
-    while (all.length - at >= PIECE_HEADER_BYTES) {
-      const end = this.#piece(all, at);
+    while (all.length - at >= RECORD_HEADER_BYTES) {
+      const end = this.#record(all, at);
       if (end === undefined) break;
       this.#bytes += end - at;
       at = end;
     }
-    if (this.#isWhole && at < all.length) this.#damaged('unexpected bytes after the end record');
+    if (this.#isComplete && at < all.length)
+      this.#throwDamage('unexpected bytes after the end record');
     // Copy the remainder so that the chunk can be freed; `Buffer.slice` would return a view.
     this.#rest = new Uint8Array(all.subarray(at));
   }
 
   /** @throws SnapshotDamage if the end record is missing */
   finish(): void {
-    if (!this.#isWhole) this.#damaged('the snapshot is truncated');
+    if (!this.#isComplete) this.#throwDamage('the snapshot is truncated');
   }
 
   /** Returns the end offset of the record, or undefined if it is incomplete. */
-  #piece(bytes: Uint8Array, at: number): number | undefined {
-    const header = new ByteReader(bytes.subarray(at, at + PIECE_HEADER_BYTES));
+  #record(bytes: Uint8Array, at: number): number | undefined {
+    const header = new ByteReader(bytes.subarray(at, at + RECORD_HEADER_BYTES));
     const isMagic = header.u32() === MAGIC;
     const kind = header.u8();
     const number = header.u32();
     const length = header.u32();
     const checksum = header.u32();
-    const chain = chained(this.#chain, bytes.subarray(at, at + CHAIN_AT));
+    const chain = chainChecksum(this.#chain, bytes.subarray(at, at + CHAIN_AT));
     const isExpected = isMagic && number === this.#number && header.u32() === chain;
-    if (!isExpected || length > PAYLOAD_BYTES_MAX) this.#damaged('invalid record header');
-    const from = at + PIECE_HEADER_BYTES;
+    if (!isExpected || length > PAYLOAD_BYTES_MAX) this.#throwDamage('invalid record header');
+    const from = at + RECORD_HEADER_BYTES;
     const end = from + length;
     if (end > bytes.length) return undefined;
-    if (crc32c(bytes, from, end) !== checksum) this.#damaged('record checksum mismatch');
+    if (crc32c(bytes, from, end) !== checksum) this.#throwDamage('record checksum mismatch');
     try {
       this.#read(kind, bytes.subarray(from, end));
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
       // The checksum matches, so another version or a bug wrote these bytes.
-      this.#damaged(cause.message, cause);
+      this.#throwDamage(cause.message, cause);
     }
     this.#number += 1;
     this.#chain = chain;
@@ -165,7 +166,7 @@ export class SnapshotReader {
   }
 
   #read(kind: number, payload: Uint8Array): void {
-    if (this.#isWhole) throw new DecodeError('unexpected record after the end record');
+    if (this.#isComplete) throw new DecodeError('unexpected record after the end record');
     if ((kind === KIND_HEAD) !== (this.#number === 0)) {
       throw new DecodeError(`unexpected record of kind ${kind} at position ${this.#number}`);
     }
@@ -180,7 +181,7 @@ export class SnapshotReader {
         reader.end();
         if (bytes !== this.#bytes)
           throw new DecodeError(`the end record expects ${bytes} preceding bytes`);
-        this.#isWhole = true;
+        this.#isComplete = true;
         return;
       }
       default:
@@ -188,12 +189,12 @@ export class SnapshotReader {
     }
   }
 
-  #damaged(what: string, cause?: unknown): never {
+  #throwDamage(what: string, cause?: unknown): never {
     throw new SnapshotDamage(`at byte ${this.#bytes}: ${what}`, { cause });
   }
 }
 
-function readHead(payload: Uint8Array): SnapshotHead {
+function readHead(payload: Uint8Array): SnapshotHeader {
   const reader = new ByteReader(payload);
   const version = reader.u8();
   if (version !== VERSION) throw new DecodeError(`unknown snapshot format version ${version}`);
@@ -213,17 +214,20 @@ export function snapshotName({ index, term: at }: LogPosition): string {
 }
 
 /** Returns undefined if the name is not that of a snapshot. */
-export function positionOf(name: string): LogPosition | undefined {
+export function parseSnapshotName(name: string): LogPosition | undefined {
   const match = SNAPSHOT_NAME.exec(name);
   if (match === null) return undefined;
   return { index: logIndex(Number(match[1])), term: term(Number(match[2])) };
 }
 
 /** Returns the temporary file name of an incomplete snapshot. */
-export function partName(what: 'taken' | 'received' | 'renewed', number: number): string {
+export function partialSnapshotName(
+  what: 'taken' | 'received' | 'renewed',
+  number: number,
+): string {
   return `snapshot-${what}-${number}.part`;
 }
 
-export function isPart(name: string): boolean {
+export function isPartialSnapshotName(name: string): boolean {
   return name.startsWith('snapshot-') && name.endsWith('.part');
 }

@@ -23,8 +23,8 @@ async function installedAfterReturn(roundTripMs: number): Promise<number> {
     'the cluster must have a follower',
   );
   cluster.crash(behind);
-  for (let i = 0; i < 150; i++) await cluster.ask(leader, put('k', `${i}`));
-  await cluster.pass(100 * MS);
+  for (let i = 0; i < 150; i++) await cluster.request(leader, put('k', `${i}`));
+  await cluster.advance(100 * MS);
   const isFar = (from: NodeId, to: NodeId): boolean => from === behind || to === behind;
   cluster.route = (from, to, _bytes, arrive) =>
     cluster.after(isFar(from, to) ? (roundTripMs * MS) / 2 : 0, arrive);
@@ -34,7 +34,7 @@ async function installedAfterReturn(roundTripMs: number): Promise<number> {
     cluster.after(4 * MS, write);
   };
   write();
-  await cluster.pass(5000 * MS);
+  await cluster.advance(5000 * MS);
   return cluster.driver(behind).status().snapshot.installed;
 }
 

@@ -39,12 +39,12 @@ test('a new leader resumes the snapshot transfer of its predecessor, although th
   const [, behind = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(behind);
   for (let i = 0; i < 60; i++) {
-    expect(await cluster.ask(leader, put(`key${i}`, 'v'.repeat(100)))).toMatchObject({
+    expect(await cluster.request(leader, put(`key${i}`, 'v'.repeat(100)))).toMatchObject({
       type: 'ok',
     });
-    await cluster.pass(2 * MS);
+    await cluster.advance(2 * MS);
   }
-  await cluster.pass(200 * MS);
+  await cluster.advance(200 * MS);
   // The leader crashes when half of the snapshot has been sent.
   let chunks = 0;
   cluster.route = (_from, to, bytes, arrive) => {
@@ -57,8 +57,8 @@ test('a new leader resumes the snapshot transfer of its predecessor, although th
   cluster.crash(leader);
   await cluster.runUntil(() => cluster.driver(behind).status().snapshot.installed > 0);
   expect(events.filter(({ type }) => type === 'damaged')).toEqual([]);
-  const begun = events.flatMap((event) => (event.type === 'sent' ? [event.offset] : []));
-  expect(Math.max(...begun), 'the new leader resumes at a later offset').toBeGreaterThan(0);
+  const startOffsets = events.flatMap((event) => (event.type === 'sent' ? [event.offset] : []));
+  expect(Math.max(...startOffsets), 'the new leader resumes at a later offset').toBeGreaterThan(0);
 });
 
 test('a node that is receiving a snapshot rejects linearizable reads promptly (RATIS-2511)', async () => {
@@ -69,14 +69,14 @@ test('a node that is receiving a snapshot rejects linearizable reads promptly (R
   const leader = await cluster.elect();
   const [, behind = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(behind);
-  for (let i = 0; i < 40; i++) await cluster.ask(leader, put(`${i}`, 'v'.repeat(200)));
-  await cluster.pass(100 * MS);
+  for (let i = 0; i < 40; i++) await cluster.request(leader, put(`${i}`, 'v'.repeat(200)));
+  await cluster.advance(100 * MS);
   cluster.route = (_from, to, _bytes, arrive) => cluster.after(to === behind ? 30 * MS : 0, arrive);
   await cluster.start(behind);
-  await cluster.pass(2000 * MS);
+  await cluster.advance(2000 * MS);
   expect(cluster.driver(behind).status()).toMatchObject({ leader, snapshot: { installed: 0 } });
   const sinceNs = cluster.nowNs;
   const read: Request = { type: 'read', key: '1', consistency: 'linearizable' };
-  expect(await cluster.ask(behind, read)).toMatchObject({ type: 'refused' });
+  expect(await cluster.request(behind, read)).toMatchObject({ type: 'refused' });
   expect(cluster.nowNs - sinceNs).toBeLessThan(500 * MS);
 });

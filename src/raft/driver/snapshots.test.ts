@@ -3,10 +3,10 @@ import { defined } from '../../lib/assert.ts';
 import { nodeId, type NodeId } from '../core/types.ts';
 import { decodePeerMessage } from './peer-message.ts';
 import type { SnapshotEvent } from './ports.ts';
-import type { Answer } from './requests.ts';
-import { positionOf } from './snapshot-format.ts';
+import type { StoreResponse } from './requests.ts';
+import { parseSnapshotName } from './snapshot-format.ts';
 import { TestDrivers, type TestDriversOptions } from './testing/drivers.ts';
-import { firstBatchOf } from './wal-segments.ts';
+import { parseSegmentName } from './wal-segments.ts';
 
 const MS = 1_000_000;
 
@@ -34,21 +34,25 @@ function cluster(
   return { drivers, events };
 }
 
-async function put(drivers: TestDrivers, key: string, value: string): Promise<Answer | undefined> {
+async function put(
+  drivers: TestDrivers,
+  key: string,
+  value: string,
+): Promise<StoreResponse | undefined> {
   const leader = defined(drivers.leader, 'the cluster must have a leader');
-  return drivers.ask(leader, { type: 'command', command: { type: 'put', key, value } });
+  return drivers.request(leader, { type: 'command', command: { type: 'put', key, value } });
 }
 
 async function putMany(drivers: TestDrivers, from: number, to: number): Promise<void> {
   for (let i = from; i <= to; i++) {
     expect(await put(drivers, `k${i % 10}`, `v${i}`), `write ${i}`).toMatchObject({ type: 'ok' });
     // Time must pass because snapshot slices are separated by pauses.
-    await drivers.pass(2 * MS);
+    await drivers.advance(2 * MS);
   }
 }
 
 async function stale(drivers: TestDrivers, id: NodeId, key: string): Promise<unknown> {
-  const answer = await drivers.ask(id, { type: 'read', key, consistency: 'stale' });
+  const answer = await drivers.request(id, { type: 'read', key, consistency: 'stale' });
   return answer?.type === 'ok' ? answer.value : answer;
 }
 
@@ -69,8 +73,8 @@ test('taking a snapshot compacts the log and removes old segments and snapshots'
   expect(lastApplied - snapshot.lastIndex).toBeLessThan(20);
   expect(log.firstIndex).toBe(snapshot.lastIndex - 5 + 1);
   const files = filesOf(drivers, n1);
-  expect(files.filter((name) => positionOf(name) !== undefined)).toHaveLength(1);
-  expect(files.filter((name) => firstBatchOf(name) !== undefined).length).toBeLessThan(6);
+  expect(files.filter((name) => parseSnapshotName(name) !== undefined)).toHaveLength(1);
+  expect(files.filter((name) => parseSegmentName(name) !== undefined).length).toBeLessThan(6);
   expect(files).not.toContain('wal-0000000000000001.log');
   expect(drivers.fatal).toEqual([]);
 });
@@ -80,7 +84,7 @@ test('a node restarts from its snapshot and the log after it', async () => {
   await drivers.startAll();
   await drivers.elect();
   await putMany(drivers, 1, 70);
-  for (let life = 0; life < 3; life++) {
+  for (let incarnation = 0; incarnation < 3; incarnation++) {
     drivers.crash(n1);
     await drivers.start(n1);
     await drivers.elect();
@@ -95,7 +99,7 @@ test('a node restarts from its snapshot and the log after it', async () => {
   await drivers.runUntil(() => !drivers.driver(n1).status().snapshot.isTaking);
   // Compaction has also removed the segments that the restarts added.
   expect(
-    filesOf(drivers, n1).filter((name) => firstBatchOf(name) !== undefined).length,
+    filesOf(drivers, n1).filter((name) => parseSegmentName(name) !== undefined).length,
   ).toBeLessThan(6);
 });
 
@@ -163,7 +167,7 @@ test('recovery falls back from a corrupt snapshot to the previous one if the log
   drivers.crash(n1);
   const disk = defined(drivers.disks.get(n1), 'a disk');
   const newest = defined(
-    filesOf(drivers, n1).findLast((name) => positionOf(name) !== undefined),
+    filesOf(drivers, n1).findLast((name) => parseSnapshotName(name) !== undefined),
     'a snapshot must have been taken',
   );
   disk.damage(newest, 30);
@@ -183,7 +187,7 @@ test('a node whose only usable snapshot is corrupt refuses to start and reports 
   drivers.crash(n1);
   const disk = defined(drivers.disks.get(n1), 'a disk');
   for (const name of filesOf(drivers, n1))
-    if (positionOf(name) !== undefined) disk.damage(name, 90);
+    if (parseSnapshotName(name) !== undefined) disk.damage(name, 90);
   const before = filesOf(drivers, n1);
   await expect(drivers.start(n1)).rejects.toThrow(/entry \d+.*snap at byte/);
   expect(filesOf(drivers, n1), 'the directory is unchanged').toEqual(before);
@@ -198,6 +202,6 @@ test('a node with a compacted log and no snapshot refuses to start', async () =>
   drivers.crash(n1);
   const disk = defined(drivers.disks.get(n1), 'a disk');
   for (const name of filesOf(drivers, n1))
-    if (positionOf(name) !== undefined) await disk.remove(name);
+    if (parseSnapshotName(name) !== undefined) await disk.remove(name);
   await expect(drivers.start(n1)).rejects.toThrow('no snapshot');
 });

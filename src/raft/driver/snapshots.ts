@@ -13,11 +13,16 @@ import {
 } from '../core/types.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import type { Disk, Scheduler, SnapshotEvent } from './ports.ts';
-import type { FoundState, SnapshotFile, SnapshotOwner, StoredSnapshot } from './snapshot-files.ts';
+import type {
+  RecoveredState,
+  SnapshotFile,
+  SnapshotOwner,
+  StoredSnapshot,
+} from './snapshot-files.ts';
 import { AppliedBytes } from './applied-bytes.ts';
-import { SnapshotReceiving } from './snapshot-receiving.ts';
-import { SnapshotSending } from './snapshot-sending.ts';
-import { SnapshotTaking } from './snapshot-taking.ts';
+import { SnapshotReceiver } from './snapshot-receiver.ts';
+import { SnapshotSender } from './snapshot-sender.ts';
+import { SnapshotTaker } from './snapshot-taker.ts';
 
 export interface SnapshotSettings {
   /** The number of applied entries between snapshots; Infinity disables the limit. */
@@ -33,7 +38,7 @@ export interface SnapshotSettings {
   readonly windowBytes?: number;
 }
 
-export interface SnapshotParts {
+export interface SnapshotManagerOptions {
   readonly settings: SnapshotSettings;
   readonly rules: Pick<Rules, 'isSnapshotDue'>;
   readonly disk: Disk;
@@ -68,9 +73,9 @@ export interface SnapshotStatus {
  * The log after a snapshot that is being sent is retained for its follower, up to this multiple of
  * the normal retention.
  */
-const KEPT_FOR_SENDING = 4;
+const TRANSFER_RETENTION_FACTOR = 4;
 /** An abandoned snapshot is retried after the threshold divided by this number. */
-const RETRY_SHARE = 4;
+const RETRY_DIVISOR = 4;
 
 export interface AppliedState {
   readonly lastApplied: LogPosition;
@@ -78,17 +83,17 @@ export interface AppliedState {
 }
 
 /** Coordinates taking, sending, receiving and removing snapshots, and log compaction (§7). */
-export class Snapshots {
-  readonly #parts: SnapshotParts;
-  readonly #taking: SnapshotTaking;
-  readonly #sending: SnapshotSending;
-  readonly #receiving: SnapshotReceiving;
+export class SnapshotManager {
+  readonly #options: SnapshotManagerOptions;
+  readonly #taker: SnapshotTaker;
+  readonly #sender: SnapshotSender;
+  readonly #receiver: SnapshotReceiver;
   /** The newest complete and durable snapshot. */
   #newest: StoredSnapshot | undefined;
   /** Older or corrupt snapshots, which are removed once they are useless. */
   #others: SnapshotFile[];
   /** A snapshot that is unreadable or was reported as corrupt, so a new one must be taken. */
-  #refused: StoredSnapshot | undefined;
+  #unusable: StoredSnapshot | undefined;
   /** The durable base of the stored log. */
   #base: LogIndex;
   /** The applied index that triggers the next snapshot; `#nextBytes` is the byte equivalent. */
@@ -101,9 +106,9 @@ export class Snapshots {
   #taken = 0;
   #installed = 0;
 
-  constructor(parts: SnapshotParts, found: FoundState) {
-    this.#parts = parts;
-    const { settings, disk, scheduler, owner, cpuNs, retryNs, onFailure, observer } = parts;
+  constructor(options: SnapshotManagerOptions, found: RecoveredState) {
+    this.#options = options;
+    const { settings, disk, scheduler, owner, cpuNs, retryNs, onFailure, observer } = options;
     const { sliceBytes, chunkBytes, windowBytes } = settings;
     this.#newest = found.snapshot;
     this.#others = [...found.others];
@@ -115,33 +120,33 @@ export class Snapshots {
     this.#thresholdBytes = settings.thresholdBytes ?? Infinity;
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;
     this.#term = found.restored.hardState.term;
-    this.#taking = new SnapshotTaking({
+    this.#taker = new SnapshotTaker({
       disk,
       now: () => scheduler.now(),
       cpuNs,
-      wake: () => parts.enqueue({ type: 'tick' }),
+      wake: () => options.enqueue({ type: 'tick' }),
       sliceBytes,
       onTaken: (snapshot) => this.#onTaken(snapshot),
       onAbandoned: ({ last }, why) => this.#onAbandoned(last, why),
       onFailure,
     });
-    this.#sending = new SnapshotSending({
+    this.#sender = new SnapshotSender({
       disk,
       chunkBytes,
       windowBytes,
       retryNs,
       now: () => scheduler.now(),
-      send: parts.send,
-      onBegun: (to, last, offset) => observer({ type: 'sent', to, last, offset }),
+      send: options.send,
+      onStarted: (to, last, offset) => observer({ type: 'sent', to, last, offset }),
       onUnusable: (snapshot) => {
-        this.#refused = snapshot;
+        this.#unusable = snapshot;
       },
     });
-    this.#receiving = new SnapshotReceiving({
+    this.#receiver = new SnapshotReceiver({
       disk,
       owner,
-      answer: (to, answer) =>
-        void parts.send(to, { type: 'snapshot-response', term: this.#term, ...answer }),
+      respond: (to, answer) =>
+        void options.send(to, { type: 'snapshot-response', term: this.#term, ...answer }),
       onReceived: (snapshot) => this.#onReceived(snapshot),
       onDamaged: (last, why) => observer({ type: 'damaged', last, why }),
       onAbandoned: (last, why) => observer({ type: 'abandoned', was: 'received', last, why }),
@@ -152,29 +157,29 @@ export class Snapshots {
   /** Returns the state machine of a received snapshot that the core has installed. */
   install(last: LogPosition): StateMachine {
     const machine = defined(
-      this.#receiving.takeMachine(last),
+      this.#receiver.takeMachine(last),
       'an installed snapshot must have been received',
     );
-    this.#taking.abandon('a newer snapshot was installed');
-    this.#nextIndex = last.index + this.#parts.settings.threshold;
+    this.#taker.abandon('a newer snapshot was installed');
+    this.#nextIndex = last.index + this.#options.settings.threshold;
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;
     this.#installed += 1;
-    this.#parts.observer({ type: 'installed', last, machine });
+    this.#options.observer({ type: 'installed', last, machine });
     return machine;
   }
 
   /** Runs after each step, once its committed entries are applied. */
-  turn(inputs: readonly Input[], ready: Ready, state: AppliedState): void {
+  afterStep(inputs: readonly Input[], ready: Ready, state: AppliedState): void {
     this.#term = ready.term;
     this.#applied.add(ready.committed);
-    for (const { from, chunk } of ready.chunks) this.#receiving.take(from, chunk);
-    this.#receiving.settle(ready.commitIndex);
-    if (this.#sending.isBusy) this.#handResponses(inputs, ready.term);
+    for (const { from, chunk } of ready.chunks) this.#receiver.receiveChunk(from, chunk);
+    this.#receiver.dropIfCommitted(ready.commitIndex);
+    if (this.#sender.isBusy) this.#dispatchResponses(inputs, ready.term);
     const { needSnapshot, term } = ready;
-    const isUsable = this.#newest !== this.#refused;
-    this.#sending.update(needSnapshot, term, isUsable ? this.#newest : undefined);
-    if (this.#taking.isBusy) return;
-    const isDue = this.#parts.rules.isSnapshotDue({
+    const isUsable = this.#newest !== this.#unusable;
+    this.#sender.update(needSnapshot, term, isUsable ? this.#newest : undefined);
+    if (this.#taker.isBusy) return;
+    const isDue = this.#options.rules.isSnapshotDue({
       appliedIndex: state.lastApplied.index,
       nextIndex: this.#nextIndex,
       appliedBytes: this.#applied.total,
@@ -187,7 +192,7 @@ export class Snapshots {
 
   /** Whether a snapshot from the leader is partly received. */
   get isReceiving(): boolean {
-    return this.#receiving.isBusy;
+    return this.#receiver.isBusy;
   }
 
   /** Called when a new log base is durable. */
@@ -198,50 +203,50 @@ export class Snapshots {
   }
 
   disconnected(peer: NodeId): void {
-    this.#sending.onDisconnected(peer);
+    this.#sender.onDisconnected(peer);
   }
 
   get deadlineNs(): number {
-    return Math.min(this.#sending.deadlineNs, this.#taking.dueNs);
+    return Math.min(this.#sender.deadlineNs, this.#taker.dueNs);
   }
 
   tick(): void {
-    this.#sending.tick();
-    this.#taking.tick();
+    this.#sender.tick();
+    this.#taker.tick();
   }
 
   status(): SnapshotStatus {
     return {
       lastIndex: this.#newest?.last.index ?? 0,
       bytes: this.#newest?.bytes ?? 0,
-      isTaking: this.#taking.isBusy,
+      isTaking: this.#taker.isBusy,
       isReceiving: this.isReceiving,
       taken: this.#taken,
       installed: this.#installed,
-      slices: this.#taking.slices,
-      sliceCpuNsMax: this.#taking.sliceCpuNsMax,
+      slices: this.#taker.slices,
+      sliceCpuNsMax: this.#taker.sliceCpuNsMax,
     };
   }
 
-  #handResponses(inputs: readonly Input[], term: Term): void {
+  #dispatchResponses(inputs: readonly Input[], term: Term): void {
     for (const input of inputs) {
       if (input.type !== 'message' || input.message.type !== 'snapshot-response') continue;
-      if (input.message.term === term) this.#sending.onResponse(input.from, input.message);
+      if (input.message.term === term) this.#sender.onResponse(input.from, input.message);
     }
   }
 
   #take({ lastApplied, machine }: AppliedState): void {
-    const { owner, configurationAt, observer } = this.#parts;
+    const { owner, configurationAt, observer } = this.#options;
     const { clusterId } = owner;
     const configuration = configurationAt(lastApplied.index);
     observer({ type: 'begun', last: lastApplied, machine });
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;
-    this.#taking.begin({ clusterId, last: lastApplied, configuration }, machine.freeze());
+    this.#taker.begin({ clusterId, last: lastApplied, configuration }, machine.freeze());
   }
 
   /** SAFETY (Raft §7): entries may be compacted only now that the snapshot is durable. */
   #onTaken(snapshot: StoredSnapshot): void {
-    const { settings, enqueue, observer } = this.#parts;
+    const { settings, enqueue, observer } = this.#options;
     const { last, bytes } = snapshot;
     this.#taken += 1;
     this.#nextIndex = Math.max(this.#nextIndex, last.index + settings.threshold);
@@ -253,26 +258,29 @@ export class Snapshots {
   }
 
   #compactedUpTo(last: LogIndex): number {
-    const { threshold, trailing, trailingBytes = Infinity } = this.#parts.settings;
+    const { threshold, trailing, trailingBytes = Infinity } = this.#options.settings;
     const upTo = Math.max(last - trailing, this.#applied.indexBefore(last, trailingBytes));
-    const kept = KEPT_FOR_SENDING * (trailing + threshold);
-    const keptBytes = KEPT_FOR_SENDING * (trailingBytes + this.#thresholdBytes);
-    const keptBehind = Math.max(upTo - kept, this.#applied.indexBefore(last, keptBytes));
-    return Math.min(upTo, Math.max(this.#sending.oldestIndex, keptBehind));
+    const retainedEntries = TRANSFER_RETENTION_FACTOR * (trailing + threshold);
+    const retainedBytes = TRANSFER_RETENTION_FACTOR * (trailingBytes + this.#thresholdBytes);
+    const retentionFloor = Math.max(
+      upTo - retainedEntries,
+      this.#applied.indexBefore(last, retainedBytes),
+    );
+    return Math.min(upTo, Math.max(this.#sender.oldestIndex, retentionFloor));
   }
 
   #onAbandoned(last: LogPosition, why: string): void {
-    this.#nextIndex = last.index + Math.ceil(this.#parts.settings.threshold / RETRY_SHARE);
-    this.#nextBytes = this.#applied.total + this.#thresholdBytes / RETRY_SHARE;
-    this.#refused = undefined;
-    this.#parts.observer({ type: 'abandoned', was: 'taken', last, why });
+    this.#nextIndex = last.index + Math.ceil(this.#options.settings.threshold / RETRY_DIVISOR);
+    this.#nextBytes = this.#applied.total + this.#thresholdBytes / RETRY_DIVISOR;
+    this.#unusable = undefined;
+    this.#options.observer({ type: 'abandoned', was: 'taken', last, why });
   }
 
   #onReceived(snapshot: StoredSnapshot): void {
     const { last, configuration } = snapshot;
     this.#add(snapshot);
-    this.#parts.observer({ type: 'received', last });
-    this.#parts.enqueue({ type: 'snapshot-received', last, configuration });
+    this.#options.observer({ type: 'received', last });
+    this.#options.enqueue({ type: 'snapshot-received', last, configuration });
   }
 
   #add(snapshot: StoredSnapshot): void {
@@ -293,17 +301,17 @@ export class Snapshots {
   #removeOld(): void {
     const newest = this.#newest?.last.index ?? 0;
     const older = this.#others
-      .filter(({ name, last }) => last.index < newest && !this.#sending.isInUse(name))
+      .filter(({ name, last }) => last.index < newest && !this.#sender.isInUse(name))
       .toSorted((a, b) => b.last.index - a.last.index);
     const spare = older.find((file) => file.isDamaged !== true && file.last.index >= this.#base);
     const gone = older.filter((file) => file !== spare);
     if (gone.length === 0) return;
     this.#others = this.#others.filter((file) => !gone.includes(file));
     const remove = async (): Promise<void> => {
-      for (const { name } of gone) await this.#parts.disk.remove(name);
+      for (const { name } of gone) await this.#options.disk.remove(name);
     };
     this.#removing = this.#removing.then(remove).catch((error: unknown) => {
-      this.#parts.onFailure(error);
+      this.#options.onFailure(error);
     });
   }
 }

@@ -12,7 +12,7 @@ export interface Segment {
 }
 
 /** The segments of a WAL, oldest first. The last one is being written. */
-export class Segments {
+export class SegmentList {
   readonly #all: Segment[] = [];
   /** The segment with the latest record of the log base, if any. */
   #withBase: Segment | undefined;
@@ -31,8 +31,8 @@ export class Segments {
    * @param current - the segment to continue in; with `hasCopy` it starts with a copy of the last
    *   batch
    */
-  static goOn(found: readonly Segment[], current: string, hasCopy: boolean): Segments {
-    const segments = new Segments();
+  static resume(found: readonly Segment[], current: string, hasCopy: boolean): SegmentList {
+    const segments = new SegmentList();
     for (const segment of found) segments.#all.push({ ...segment });
     if (!hasCopy || segments.#all.at(-1)?.name === current) return segments;
     const copied = defined(segments.#all.at(-1), 'a copied batch must have a source segment');
@@ -41,7 +41,7 @@ export class Segments {
   }
 
   /** Records a batch that was written to, or replayed from, a segment. */
-  wrote(name: string, batch: ReplayedBatch): void {
+  recordBatch(name: string, batch: ReplayedBatch): void {
     let segment = this.#all.at(-1);
     if (segment?.name !== name) {
       segment = { name, maxIndex: 0, hasHead: batch.hasHead };

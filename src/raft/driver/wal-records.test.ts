@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import { type Entry, logIndex, type LogPosition, nodeId, term } from '../core/types.ts';
-import { Segments } from './wal-compaction.ts';
+import { SegmentList } from './wal-compaction.ts';
 import {
   FRESH_HARD_STATE,
   WalContents,
@@ -113,13 +113,13 @@ test('WAL replay reports the highest index of a batch and whether it moves the l
 test.each([true, false])(
   'the newcomer flag (%s) and the vote refusal period are restored from a batch and from a segment head',
   (isNewcomer) => {
-    const said = { isNewcomer, patienceNs: 7 };
+    const metadata = { isNewcomer, patienceNs: 7 };
     const inBatch = new WalContents();
-    expect(inBatch.replay(batchOf(said))).toMatchObject({ maxIndex: 0, hasBase: false });
-    expect(inBatch).toMatchObject(said);
+    expect(inBatch.replay(batchOf(metadata))).toMatchObject({ maxIndex: 0, hasBase: false });
+    expect(inBatch).toMatchObject(metadata);
     const inHead = new WalContents();
-    inHead.replay(payloadOf((writer) => writeHead(writer, { ...HEAD, ...said, last: at(2) })));
-    expect(inHead).toMatchObject(said);
+    inHead.replay(payloadOf((writer) => writeHead(writer, { ...HEAD, ...metadata, last: at(2) })));
+    expect(inHead).toMatchObject(metadata);
   },
 );
 
@@ -171,22 +171,22 @@ test('WAL replay ignores entries before the log base (§7)', () => {
 });
 
 test('no segment is removable unless a later segment has a head', () => {
-  const segments = new Segments();
+  const segments = new SegmentList();
   const batch = { maxIndex: 1, hasHead: false, hasBase: false, isReplaced: false };
-  for (const name of ['a', 'b', 'c']) segments.wrote(name, batch);
+  for (const name of ['a', 'b', 'c']) segments.recordBatch(name, batch);
   expect(segments.takeRemovable(logIndex(9))).toEqual([]);
 });
 
 test('unneeded segments are removable from the oldest up to a segment with a head (§7)', () => {
-  const segments = new Segments();
+  const segments = new SegmentList();
   const batch = { maxIndex: 0, hasHead: false, hasBase: false, isReplaced: false };
-  segments.wrote('a', { ...batch, hasHead: true, maxIndex: 5 });
-  segments.wrote('b', { ...batch, maxIndex: 9 });
-  segments.wrote('b', { ...batch, maxIndex: 8 });
-  segments.wrote('c', { ...batch, hasHead: true, maxIndex: 12 });
-  segments.wrote('c', { ...batch, hasBase: true });
+  segments.recordBatch('a', { ...batch, hasHead: true, maxIndex: 5 });
+  segments.recordBatch('b', { ...batch, maxIndex: 9 });
+  segments.recordBatch('b', { ...batch, maxIndex: 8 });
+  segments.recordBatch('c', { ...batch, hasHead: true, maxIndex: 12 });
+  segments.recordBatch('c', { ...batch, hasBase: true });
   expect(segments.hasHead).toBe(true);
-  segments.wrote('d', batch);
+  segments.recordBatch('d', batch);
   expect(segments.hasHead).toBe(false);
   expect(segments.all).toEqual([
     { name: 'a', maxIndex: 5, hasHead: true },
@@ -196,9 +196,9 @@ test('unneeded segments are removable from the oldest up to a segment with a hea
   ]);
   expect(segments.takeRemovable(logIndex(8))).toEqual([]);
   expect(segments.takeRemovable(logIndex(9))).toEqual(['a', 'b']);
-  segments.wrote('e', { ...batch, hasHead: true, maxIndex: 13 });
+  segments.recordBatch('e', { ...batch, hasHead: true, maxIndex: 13 });
   expect(segments.takeRemovable(logIndex(12)), 'segment c has the latest base record').toEqual([]);
-  segments.wrote('e', { ...batch, hasBase: true, isReplaced: true });
+  segments.recordBatch('e', { ...batch, hasBase: true, isReplaced: true });
   expect(segments.takeRemovable(logIndex(0)), 'all entries were discarded').toEqual(['c', 'd']);
   expect(segments.takeRemovable(logIndex(99)), 'the last segment is being written').toEqual([]);
 });
@@ -206,7 +206,7 @@ test('unneeded segments are removable from the oldest up to a segment with a hea
 test('after recovery the segment list includes the new segment with the copy of the last batch', () => {
   const found = [{ name: 'a', maxIndex: 5, hasHead: true }];
   const names = (current: string, hasCopy: boolean): unknown =>
-    Segments.goOn(found, current, hasCopy).all;
+    SegmentList.resume(found, current, hasCopy).all;
   expect(names('b', true)).toEqual([...found, { name: 'b', maxIndex: 5, hasHead: false }]);
   expect(names('a', true)).toEqual(found);
   expect(names('b', false)).toEqual(found);

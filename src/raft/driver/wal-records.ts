@@ -54,10 +54,10 @@ const RECORD_HARD_STATE = 2;
 const RECORD_ENTRY = 3;
 const RECORD_BASE = 4;
 const RECORD_CONFIGURATION = 5;
-const RECORD_GOES_ON_BEHIND = 6;
+const RECORD_PREVIOUS_POSITION = 6;
 const RECORD_REPLACED_BY = 7;
 const RECORD_NEWCOMER = 8;
-const RECORD_PATIENCE = 9;
+const RECORD_VOTE_REFUSAL_PERIOD = 9;
 
 /** A placeholder for the term of an entry in a removed segment. No real term is this high. */
 const UNKNOWN_TERM = term(Number.MAX_SAFE_INTEGER);
@@ -76,13 +76,13 @@ export function writeHead(writer: ByteWriter, head: SegmentHead): void {
   if (configuration !== undefined) {
     writeConfiguration(writer.u8(RECORD_CONFIGURATION), configuration);
   }
-  writer.u8(RECORD_GOES_ON_BEHIND).u53(last.index).u53(last.term);
+  writer.u8(RECORD_PREVIOUS_POSITION).u53(last.index).u53(last.term);
   writeNewcomer(writer, isNewcomer);
-  if (patienceNs !== undefined) writePatience(writer, patienceNs);
+  if (patienceNs !== undefined) writeVoteRefusalPeriod(writer, patienceNs);
 }
 
-function writePatience(writer: ByteWriter, patienceNs: number): void {
-  writer.u8(RECORD_PATIENCE).u53(patienceNs);
+function writeVoteRefusalPeriod(writer: ByteWriter, patienceNs: number): void {
+  writer.u8(RECORD_VOTE_REFUSAL_PERIOD).u53(patienceNs);
 }
 
 function writeNewcomer(writer: ByteWriter, isNewcomer: boolean): void {
@@ -100,7 +100,7 @@ export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): 
   for (const records of batch) {
     const { hardState, base, isReplaced, configuration, entries, isNewcomer, patienceNs } = records;
     if (isNewcomer !== undefined) writeNewcomer(writer, isNewcomer);
-    if (patienceNs !== undefined) writePatience(writer, patienceNs);
+    if (patienceNs !== undefined) writeVoteRefusalPeriod(writer, patienceNs);
     if (hardState !== undefined) writeHardState(writer, hardState);
     if (base !== undefined) {
       writer.u8(isReplaced === true ? RECORD_REPLACED_BY : RECORD_BASE);
@@ -117,7 +117,7 @@ export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): 
 }
 
 /** Whether the batch starts with a segment head, so that replay can start here. */
-export function beginsWithHead(payload: Uint8Array): boolean {
+export function startsWithSegmentHead(payload: Uint8Array): boolean {
   return payload[0] === RECORD_IDENTITY;
 }
 
@@ -156,7 +156,7 @@ export class WalContents {
     const reader = new ByteReader(payload);
     const found = {
       maxIndex: 0,
-      hasHead: beginsWithHead(payload),
+      hasHead: startsWithSegmentHead(payload),
       hasBase: false,
       isReplaced: false,
     };
@@ -201,11 +201,11 @@ export class WalContents {
       case RECORD_NEWCOMER:
         this.isNewcomer = reader.u8() === 1;
         return 0;
-      case RECORD_PATIENCE:
+      case RECORD_VOTE_REFUSAL_PERIOD:
         this.patienceNs = reader.u53();
         return 0;
-      case RECORD_GOES_ON_BEHIND:
-        this.#goOnBehind(readPosition(reader));
+      case RECORD_PREVIOUS_POSITION:
+        this.#replayPreviousPosition(readPosition(reader));
         return 0;
       default:
         throw new DecodeError(`unknown record kind ${kind}`);
@@ -243,7 +243,7 @@ export class WalContents {
   }
 
   /** Replays the position in a segment head, which must match the end of the log so far. */
-  #goOnBehind(last: LogPosition): void {
+  #replayPreviousPosition(last: LogPosition): void {
     const isFirst = this.base.index === 0 && this.entries.length === 0 && last.index > 0;
     if (isFirst) {
       this.base = last;

@@ -1,14 +1,14 @@
 import type { Disk } from './ports.ts';
 import {
   encodeBatch,
-  firstBatchOf,
+  parseSegmentName,
   readLog,
   type SegmentFile,
   segmentName,
   type StoredBatch,
   type StoredLog,
 } from './wal-segments.ts';
-import { SPARE } from './wal-spare.ts';
+import { SPARE_SEGMENT_NAME } from './wal-spare.ts';
 
 /** The position at which the next batch is written. */
 export interface LogEnd {
@@ -22,7 +22,7 @@ export interface LogEnd {
 }
 
 /** The temporary name of a new segment during recovery. */
-const FRESH = 'wal-segment.new';
+const TEMPORARY_SEGMENT = 'wal-segment.new';
 
 /**
  * Reads the WAL of a directory without modifying it.
@@ -35,7 +35,7 @@ export async function readDirectory(
   const files: SegmentFile[] = [];
   const names = await disk.list();
   for (const name of names) {
-    if (firstBatchOf(name) !== undefined) files.push({ name, bytes: await disk.read(name) });
+    if (parseSegmentName(name) !== undefined) files.push({ name, bytes: await disk.read(name) });
   }
   return { names, log: readLog(files) };
 }
@@ -54,14 +54,14 @@ export async function readDirectory(
  * @param salt - used if the WAL has none because it is new or of version 1
  * @throws disk errors, after which recovery can be retried without loss
  */
-export async function renewTail(disk: Disk, log: StoredLog, salt: number): Promise<LogEnd> {
+export async function rewriteTail(disk: Disk, log: StoredLog, salt: number): Promise<LogEnd> {
   const { batches, nextNumber, leftovers, beforeGap } = log;
   // SAFETY: no byte of these files was acknowledged. If a crash undoes a removal, the next recovery
   // treats the file as a leftover again.
   for (const { name } of leftovers) await disk.remove(name);
   for (const { name } of beforeGap) await disk.remove(name);
   for (const name of await disk.list()) {
-    if (name === FRESH || name === SPARE) await disk.remove(name);
+    if (name === TEMPORARY_SEGMENT || name === SPARE_SEGMENT_NAME) await disk.remove(name);
   }
   const last = batches.at(-1);
   if (last === undefined) {
@@ -70,13 +70,14 @@ export async function renewTail(disk: Disk, log: StoredLog, salt: number): Promi
   }
   // In modes other than `always`, a killed process may have left unsynced writes.
   await disk.sync(last.file.name);
-  const { first, bytes } = last.salt === 0 ? sealed(last, salt) : unsynced(batches, last);
+  const { first, bytes } =
+    last.salt === 0 ? upgradeLastBatch(last, salt) : unsyncedTail(batches, last);
   const segment = segmentName(first);
-  disk.append(FRESH, bytes);
-  await disk.sync(FRESH);
+  disk.append(TEMPORARY_SEGMENT, bytes);
+  await disk.sync(TEMPORARY_SEGMENT);
   // SAFETY: the name appears only once the batch is durable, so the segment is a valid end of the
   // log after any crash. A segment that it replaces held nothing else that is needed.
-  await disk.rename(FRESH, segment);
+  await disk.rename(TEMPORARY_SEGMENT, segment);
   await disk.syncDirectory();
   return {
     nextNumber,
@@ -94,13 +95,13 @@ interface Tail {
 }
 
 /** Re-encodes the last batch of a version 1 WAL in the current format. */
-function sealed({ number, payload }: StoredBatch, salt: number): Tail {
+function upgradeLastBatch({ number, payload }: StoredBatch, salt: number): Tail {
   const seal = { salt, synced: number };
   return { first: number, bytes: encodeBatch(number, (writer) => writer.raw(payload), seal) };
 }
 
 /** Returns the unsynced batches, all in one file since a segment is synced before the next. */
-function unsynced(batches: readonly StoredBatch[], last: StoredBatch): Tail {
+function unsyncedTail(batches: readonly StoredBatch[], last: StoredBatch): Tail {
   const first =
     batches.find(({ file, number }) => file === last.file && number > last.synced) ?? last;
   return { first: first.number, bytes: last.file.bytes.subarray(first.at, last.end) };

@@ -79,14 +79,14 @@ test('WAL batches are read in order, and a later segment supersedes earlier ones
 
 test('WAL recovery reports torn writes but not trailing zeros', () => {
   const torn = file(1, batch(1), Uint8Array.of(5, 0, 0));
-  const begun = file(2, Uint8Array.of(0x47, 7, 0));
+  const tornSegment = file(2, Uint8Array.of(0x47, 7, 0));
   const at = batch(1).length;
-  expect(readLog([torn, begun])).toMatchObject({
+  expect(readLog([torn, tornSegment])).toMatchObject({
     nextNumber: 2,
-    leftovers: [begun],
+    leftovers: [tornSegment],
     torn: [
       { file: torn.name, at, bytes: 1 },
-      { file: begun.name, at: 0, bytes: 2 },
+      { file: tornSegment.name, at: 0, bytes: 2 },
     ],
   });
   expect(readLog([file(1, batch(1), new Uint8Array(9))]).torn).toEqual([]);
@@ -145,8 +145,8 @@ test('WAL recovery ignores batches with a different or no salt inside a torn bat
   const torn = Uint8Array.of(0, ...carried, 0);
   expect(readLog([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
   // The torn batch is the first one of a segment.
-  const begun = file(2, torn);
-  expect(readLog([first, begun])).toMatchObject({ nextNumber: 2, leftovers: [begun] });
+  const tornSegment = file(2, torn);
+  expect(readLog([first, tornSegment])).toMatchObject({ nextNumber: 2, leftovers: [tornSegment] });
 });
 
 test('WAL recovery ignores a torn batch with an impossible batch number', () => {
@@ -163,8 +163,11 @@ test('WAL recovery skips a torn version 1 batch by the length in its header', ()
   const carrying = encodeBatch(2, (writer) => writer.raw(carried).raw(new Uint8Array(20).fill(1)));
   const torn = carrying.subarray(0, -10);
   expect(readLog([file(1, batch(1), torn)])).toMatchObject({ nextNumber: 2 });
-  const begun = file(2, torn);
-  expect(readLog([file(1, batch(1)), begun])).toMatchObject({ nextNumber: 2, leftovers: [begun] });
+  const tornSegment = file(2, torn);
+  expect(readLog([file(1, batch(1)), tornSegment])).toMatchObject({
+    nextNumber: 2,
+    leftovers: [tornSegment],
+  });
   const damaged = carrying.with(carrying.length - 1, 9);
   expect(() => readLog([file(1, batch(1), damaged, batch(3))])).toThrow(
     /batch 2 .* later batch 3 /,

@@ -1,5 +1,5 @@
 import { crc32c } from '../../lib/crc32c.ts';
-import { beginsWithHead } from './wal-records.ts';
+import { startsWithSegmentHead } from './wal-records.ts';
 import { ByteReader, ByteWriter } from '../../lib/bytes.ts';
 
 /** Synced data is corrupt or belongs to another node, so the node must not start. */
@@ -11,7 +11,7 @@ export class WalDamage extends Error {
 const MAGIC = 0x4757414c;
 const MAGIC_BYTES = Uint8Array.of(0x47, 0x57, 0x41, 0x4c);
 /** Version 1 batches have only a payload, without a `Seal`. */
-const VERSION_PLAIN = 1;
+const VERSION_UNSEALED = 1;
 /** Version 2 batches have a `Seal` and a payload under one checksum. */
 const VERSION_SEALED = 2;
 /** The only kind of batch so far: a sequence of records. */
@@ -33,7 +33,7 @@ export function segmentName(firstBatch: number): string {
 const SEGMENT_NAME = /^wal-(\d{16})\.log$/;
 
 /** Returns the number of a segment's first batch, or undefined for any other file name. */
-export function firstBatchOf(name: string): number | undefined {
+export function parseSegmentName(name: string): number | undefined {
   const digits = SEGMENT_NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
@@ -69,7 +69,7 @@ export function encodeBatch(
   writePayload: (writer: ByteWriter) => void,
   seal?: Seal,
 ): Uint8Array {
-  const version = seal === undefined ? VERSION_PLAIN : VERSION_SEALED;
+  const version = seal === undefined ? VERSION_UNSEALED : VERSION_SEALED;
   writer.begin().u32(MAGIC).u8(version).u8(KIND_RECORDS).u53(number).u32(0).u32(0).u32(0);
   if (seal !== undefined) writer.u53(seal.salt).u53(seal.synced);
   writePayload(writer);
@@ -96,7 +96,7 @@ interface Header {
 }
 
 /** Reads 64 bits without the range check of `u53`, since a forged header can hold any number. */
-function anyNumber(reader: ByteReader): number {
+function readUncheckedU64(reader: ByteReader): number {
   return reader.u32() * 0x1_0000_0000 + reader.u32();
 }
 
@@ -106,13 +106,13 @@ function headerAt(bytes: Uint8Array, at: number): Header | undefined {
   if (reader.u32() !== MAGIC) return undefined;
   const headerChecksum = new ByteReader(bytes, at + HEADER_CHECKSUM_AT).u32();
   if (crc32c(bytes, at, at + HEADER_CHECKSUM_AT) !== headerChecksum) return undefined;
-  const [version, kind, number] = [reader.u8(), reader.u8(), anyNumber(reader)];
+  const [version, kind, number] = [reader.u8(), reader.u8(), readUncheckedU64(reader)];
   const end = at + HEADER_BYTES + reader.u32();
   return { version, kind, number, end, checksum: reader.u32() };
 }
 
 function isKnown({ version, kind }: Header): boolean {
-  return (version === VERSION_PLAIN || version === VERSION_SEALED) && kind === KIND_RECORDS;
+  return (version === VERSION_UNSEALED || version === VERSION_SEALED) && kind === KIND_RECORDS;
 }
 
 /**
@@ -128,10 +128,10 @@ export function batchAt(bytes: Uint8Array, at: number, salt?: number): Batch | u
   if (!isKnown(header)) {
     throw new WalDamage(`unsupported WAL batch format: version ${version}, kind ${kind}`);
   }
-  return wholeBatch(bytes, at, header, salt);
+  return verifyBatch(bytes, at, header, salt);
 }
 
-function wholeBatch(
+function verifyBatch(
   bytes: Uint8Array,
   at: number,
   { version, number, end, checksum }: Header,
@@ -144,7 +144,7 @@ function wholeBatch(
   const reader = new ByteReader(bytes, contentAt);
   // A version 1 batch is assumed to have been synced before it was relied on.
   const seal = isSealed
-    ? { salt: anyNumber(reader), synced: anyNumber(reader) }
+    ? { salt: readUncheckedU64(reader), synced: readUncheckedU64(reader) }
     : { salt: 0, synced: number };
   // The salt is checked first: a payload may hold thousands of forged headers that each claim
   // megabytes.
@@ -199,9 +199,9 @@ export interface StoredLog {
  * @throws WalDamage if a later batch proves that a missing batch had been synced
  */
 export function readLog(files: readonly SegmentFile[]): StoredLog {
-  const named = saltedSegments(files);
+  const named = sortSegmentsWithSalts(files);
   const segments = named.filter(({ file, first, salt }) => {
-    return batchFrom(file.bytes, behindTorn(file.bytes, 0, first), salt) !== undefined;
+    return findNextBatch(file.bytes, skipTornBatch(file.bytes, 0, first), salt) !== undefined;
   });
   const batches: StoredBatch[] = [];
   const ends = new Map<SegmentFile, number>();
@@ -211,7 +211,7 @@ export function readLog(files: readonly SegmentFile[]): StoredLog {
   for (const [i, { file, first, salt }] of segments.entries()) {
     if (first !== next) {
       if (!isHead(file, first)) break;
-      gap = laterBatch(next, { number: first, file, at: 0 });
+      gap = formatLostBatchError(next, { number: first, file, at: 0 });
       beforeGap = [...ends].flatMap(([one, end]) => (end > 0 ? [one] : []));
       batches.length = 0;
       next = first;
@@ -228,14 +228,14 @@ export function readLog(files: readonly SegmentFile[]): StoredLog {
     ends.set(file, at);
   }
   const last = batches.at(-1)?.file;
-  for (const segment of segments) refuseLaterBatch(segment, ends.get(segment.file) ?? 0, next);
-  for (const { name } of files) refuseLaterName(name, next);
+  for (const segment of segments) assertNoLaterBatch(segment, ends.get(segment.file) ?? 0, next);
+  for (const { name } of files) assertNoLaterSegment(name, next);
   const leftovers = files.filter(
-    (file) => firstBatchOf(file.name) !== undefined && !ends.get(file),
+    (file) => parseSegmentName(file.name) !== undefined && !ends.get(file),
   );
   const torn = [...(last === undefined ? [] : [last]), ...leftovers]
     .map((file) => ({ file, at: ends.get(file) ?? 0 }))
-    .map(({ file, at }) => ({ file: file.name, at, bytes: writtenBehind(file.bytes, at) }))
+    .map(({ file, at }) => ({ file: file.name, at, bytes: countTrailingBytes(file.bytes, at) }))
     .filter(({ bytes }) => bytes > 0);
   return { batches, nextNumber: next, torn, leftovers, beforeGap, gap };
 }
@@ -253,10 +253,10 @@ interface Segment {
  * a torn first batch inherits the salt of its predecessor. Without a predecessor, either no client
  * data follows or synced data is corrupt.
  */
-function saltedSegments(files: readonly SegmentFile[]): readonly Segment[] {
+function sortSegmentsWithSalts(files: readonly SegmentFile[]): readonly Segment[] {
   let salt: number | undefined;
   return files
-    .map((file) => ({ file, first: firstBatchOf(file.name) ?? 0 }))
+    .map((file) => ({ file, first: parseSegmentName(file.name) ?? 0 }))
     .filter(({ first }) => first > 0)
     .toSorted((a, b) => a.first - b.first)
     .map(({ file, first }) => {
@@ -267,10 +267,10 @@ function saltedSegments(files: readonly SegmentFile[]): readonly Segment[] {
 
 function isHead({ bytes }: SegmentFile, first: number): boolean {
   const batch = batchAt(bytes, 0);
-  return batch?.number === first && beginsWithHead(batch.payload);
+  return batch?.number === first && startsWithSegmentHead(batch.payload);
 }
 
-function laterBatch(
+function formatLostBatchError(
   missing: number,
   {
     number,
@@ -285,7 +285,7 @@ function laterBatch(
 }
 
 /** Returns the number of bytes after `from`, not counting trailing preallocated zeros. */
-function writtenBehind(bytes: Uint8Array, from: number): number {
+function countTrailingBytes(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end > from && bytes[end - 1] === 0) end -= 1;
   return end - from;
@@ -295,14 +295,14 @@ function writtenBehind(bytes: Uint8Array, from: number): number {
  * Throws if a later batch proves that batch `next` had been synced. Older batches are ignored,
  * since a recycled or superseded file may contain them.
  */
-function refuseLaterBatch({ file, salt }: Segment, from: number, next: number): void {
-  let found = batchFrom(file.bytes, behindTorn(file.bytes, from, next), salt);
+function assertNoLaterBatch({ file, salt }: Segment, from: number, next: number): void {
+  let found = findNextBatch(file.bytes, skipTornBatch(file.bytes, from, next), salt);
   while (found !== undefined) {
     const { at, batch } = found;
     if (batch.synced >= next) {
-      throw new WalDamage(laterBatch(next, { number: batch.number, file, at }));
+      throw new WalDamage(formatLostBatchError(next, { number: batch.number, file, at }));
     }
-    found = batchFrom(file.bytes, batch.end, salt);
+    found = findNextBatch(file.bytes, batch.end, salt);
   }
 }
 
@@ -310,15 +310,15 @@ function refuseLaterBatch({ file, salt }: Segment, from: number, next: number): 
  * Returns the offset at which to search for later batches. A torn version 1 batch is skipped by its
  * header length, because without a salt its payload could pass for a batch.
  */
-function behindTorn(bytes: Uint8Array, at: number, number: number): number {
+function skipTornBatch(bytes: Uint8Array, at: number, number: number): number {
   const header = headerAt(bytes, at);
-  if (header?.version !== VERSION_PLAIN || header.number !== number) return at;
-  return wholeBatch(bytes, at, header, 0) === undefined ? header.end : at;
+  if (header?.version !== VERSION_UNSEALED || header.number !== number) return at;
+  return verifyBatch(bytes, at, header, 0) === undefined ? header.end : at;
 }
 
 /** A segment is created only after all earlier batches are synced, so its name proves a loss. */
-function refuseLaterName(name: string, next: number): void {
-  const first = firstBatchOf(name) ?? 0;
+function assertNoLaterSegment(name: string, next: number): void {
+  const first = parseSegmentName(name) ?? 0;
   if (first <= next) return;
   throw new WalDamage(
     `batch ${next} is missing, but the later segment ${name} exists: acknowledged data was lost`,
@@ -326,7 +326,7 @@ function refuseLaterName(name: string, next: number): void {
 }
 
 /** Returns the first intact batch at or after `from`, skipping unknown formats. */
-function batchFrom(
+function findNextBatch(
   bytes: Uint8Array,
   from: number,
   salt: number | undefined,
@@ -334,7 +334,7 @@ function batchFrom(
   for (let at = indexOfMagic(bytes, from); at >= 0; at = indexOfMagic(bytes, at + 1)) {
     const header = headerAt(bytes, at);
     if (header === undefined || !isKnown(header)) continue;
-    const batch = wholeBatch(bytes, at, header, salt);
+    const batch = verifyBatch(bytes, at, header, salt);
     if (batch !== undefined) return { at, batch };
   }
   return undefined;

@@ -1,10 +1,10 @@
 import type { Disk } from './ports.ts';
 
 /** The file name of the next segment while it is being preallocated. */
-export const SPARE = 'wal-segment.spare';
+export const SPARE_SEGMENT_NAME = 'wal-segment.spare';
 
 /** Zeros are synced in chunks of this size, because one large sync would stall the WAL. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 /** Zeros written per WAL byte. The next segment is ready when this one is a third full. */
 const ZEROS_PER_BYTE = 3;
 
@@ -37,18 +37,18 @@ export class SpareSegment {
   }
 
   /** Reports bytes written to the WAL, which drive the preallocation. */
-  written(bytes: number): void {
+  onWritten(bytes: number): void {
     this.#owed = Math.min(this.#owed + bytes * ZEROS_PER_BYTE, this.#bytes);
     if (!this.#isFilling && !this.#hasFailed) void this.#fill();
   }
 
   /** Renames the spare file to the given segment name and starts on the next spare. */
-  async become(name: string): Promise<void> {
+  async promote(name: string): Promise<void> {
     this.#filled = 0;
     this.#owed = 0;
     // Block preallocation under the old name until the rename is done.
     this.#isFilling = true;
-    await this.#disk.rename(SPARE, name);
+    await this.#disk.rename(SPARE_SEGMENT_NAME, name);
     this.#isFilling = false;
   }
 
@@ -57,10 +57,10 @@ export class SpareSegment {
     this.#isFilling = true;
     try {
       for (;;) {
-        const piece = Math.min(PIECE_BYTES, this.#bytes - this.#filled);
-        if (piece === 0 || this.#filled + piece > this.#owed) break;
-        await this.#disk.allocate(SPARE, piece);
-        this.#filled += piece;
+        const chunkBytes = Math.min(CHUNK_BYTES, this.#bytes - this.#filled);
+        if (chunkBytes === 0 || this.#filled + chunkBytes > this.#owed) break;
+        await this.#disk.allocate(SPARE_SEGMENT_NAME, chunkBytes);
+        this.#filled += chunkBytes;
       }
     } catch {
       // Preallocation is optional, and a real disk problem will also fail the WAL's own writes.

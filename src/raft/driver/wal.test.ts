@@ -8,8 +8,8 @@ import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import { Wal, WalDamage, type WalOptions, type WalRecords } from './wal.ts';
 import { writeIdentity, writeRecords } from './wal-records.ts';
-import { encodeBatch, firstBatchOf, segmentName } from './wal-segments.ts';
-import { SPARE } from './wal-spare.ts';
+import { encodeBatch, parseSegmentName, segmentName } from './wal-segments.ts';
+import { SPARE_SEGMENT_NAME } from './wal-spare.ts';
 
 const FIRST = segmentName(1);
 const n1 = nodeId('n1');
@@ -169,7 +169,7 @@ test('a segment created during a directory sync gets its own directory sync', as
   await persist(wal, { entries: [entry(1, 1)] });
   const sync = disk.syncDirectory.bind(disk);
   const { promise: isSynced, resolve: goOn } = Promise.withResolvers<void>();
-  const { promise: isBegun, resolve: begin } = Promise.withResolvers<void>();
+  const { promise: hasStarted, resolve: begin } = Promise.withResolvers<void>();
   disk.syncDirectory = async () => {
     // The sync covers only the files that exist when it starts.
     await sync();
@@ -177,7 +177,7 @@ test('a segment created during a directory sync gets its own directory sync', as
     await isSynced;
   };
   const syncing = wal.syncNow();
-  await isBegun;
+  await hasStarted;
   disk.syncDirectory = sync;
   await persist(wal, { entries: [entry(2, 1)] });
   goOn();
@@ -228,7 +228,7 @@ test('WAL recovery fails if any segment but the last is missing', async () => {
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 200 }));
   for (let i = 1; i <= 20; i++) await persist(wal, { entries: [entry(i, 1, 50)] });
   const names = [...disk.files.keys()]
-    .filter((name) => firstBatchOf(name) !== undefined)
+    .filter((name) => parseSegmentName(name) !== undefined)
     .toSorted();
   expect(names.length).toBeGreaterThan(3);
   const whole = await Wal.open(disk.afterCrash(), options());
@@ -324,7 +324,7 @@ test('all durable entries survive random crashes with torn tails', async () => {
     const random = makeRandom(seed);
     let disk = new MemoryDisk();
     let durable: Entry[] = [];
-    for (let life = 0; life < 5; life++) {
+    for (let incarnation = 0; incarnation < 5; incarnation++) {
       const { wal, restored } = await Wal.open(disk, options({ segmentBytesMax: 300 }));
       const { entries } = restored;
       expect(entries.slice(0, durable.length), `seed ${seed}`).toEqual(durable);
@@ -332,12 +332,12 @@ test('all durable entries survive random crashes with torn tails', async () => {
       durable = [...entries];
       for (let i = random.integer(0, 8); i > 0; i--) {
         const count = random.integer(1, 3);
-        const batch = Array.from({ length: count }, () => entry(next++, life + 1, 30));
+        const batch = Array.from({ length: count }, () => entry(next++, incarnation + 1, 30));
         await persist(wal, { entries: batch });
         durable.push(...batch);
       }
       disk.gate = new Promise(() => {});
-      wal.persist({ entries: [entry(next, life + 1, 30)] }, () => {});
+      wal.persist({ entries: [entry(next, incarnation + 1, 30)] }, () => {});
       disk = disk.afterCrash((tail) => tail.slice(0, random.integer(0, tail.length)));
     }
   }
@@ -347,11 +347,12 @@ test('the WAL preallocates the next segment and switches to it once it is ready'
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 2000 }));
   let index = 0;
-  while (!disk.files.has(SPARE)) await persist(wal, { entries: [entry(++index, 1, 100)] });
+  while (!disk.files.has(SPARE_SEGMENT_NAME))
+    await persist(wal, { entries: [entry(++index, 1, 100)] });
   const written = disk.files.get(FIRST)?.bytes.length ?? 0;
   expect(written, 'preallocation starts long before the segment is full').toBeLessThan(1000);
   await persist(wal, { entries: [entry(++index, 1, 100)] });
-  expect(disk.files.has(SPARE)).toBe(false);
+  expect(disk.files.has(SPARE_SEGMENT_NAME)).toBe(false);
   const [, second = ''] = [...disk.files.keys()].toSorted();
   expect(
     disk.files.get(second)?.bytes,
@@ -393,11 +394,11 @@ test('WAL recovery removes an unused preallocated segment', async () => {
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 100_000 }));
   for (let index = 1; index <= 5; index++) {
     await persist(wal, { entries: [entry(index, 1, 20_000)] });
-    if (disk.files.has(SPARE)) break;
+    if (disk.files.has(SPARE_SEGMENT_NAME)) break;
   }
-  expect(disk.files.has(SPARE)).toBe(true);
+  expect(disk.files.has(SPARE_SEGMENT_NAME)).toBe(true);
   await Wal.open(disk, options());
-  expect(disk.files.has(SPARE)).toBe(false);
+  expect(disk.files.has(SPARE_SEGMENT_NAME)).toBe(false);
 });
 
 test('a removed segment that reappears before a gap is harmless if a snapshot covers the gap (§7)', async () => {
@@ -408,7 +409,7 @@ test('a removed segment that reappears before a gap is harmless if a snapshot co
   for (let index = 4; index <= 6; index++) await persist(wal, { entries: [entry(index, 1)] });
   await persist(wal, { base: { index: logIndex(5), term: term(1) } });
   const segments = wal.segments;
-  wal.removeBehind(logIndex(5));
+  wal.removeUpTo(logIndex(5));
   while (disk.files.has(segmentName(4))) await new Promise(setImmediate);
   expect(wal.segments).toBeLessThan(segments);
   // The removal was lost in a failed sync, and the page cache that showed it is gone.
@@ -439,14 +440,14 @@ test('each segment head repeats the persistent state, so earlier segments can be
   await persist(wal, { hardState, entries: [entry(1, 1), entry(2, 2)] });
   await persist(wal, { entries: [entry(3, 2)] });
   await persist(wal, { base: { index: logIndex(2), term: term(2) }, configuration: later });
-  wal.removeBehind(logIndex(2));
+  wal.removeUpTo(logIndex(2));
   while (removed.length < 2) await new Promise(setImmediate);
   expect(removed, 'segments are removed oldest first').toEqual([segmentName(1), segmentName(2)]);
   expect(wal.segments).toBe(2);
   await persist(wal, { entries: [entry(4, 2)] });
   await persist(wal, { entries: [entry(5, 2)] });
   await persist(wal, { base: { index: logIndex(4), term: term(2) } });
-  wal.removeBehind(logIndex(4));
+  wal.removeUpTo(logIndex(4));
   while (removed.length < 4) await new Promise(setImmediate);
   const { wal: next, restored } = await Wal.open(disk.afterCrash(), options());
   expect(restored).toEqual({
@@ -481,7 +482,7 @@ test('moving the log base does not change the last position in a segment head (�
   await persist(wal, base(1));
   await persist(wal, { entries: [entry(4, 1)] });
   await persist(wal, base(3));
-  wal.removeBehind(logIndex(3));
+  wal.removeUpTo(logIndex(3));
   while (disk.files.has(segmentName(3))) await new Promise(setImmediate);
   const { restored } = await Wal.open(disk.afterCrash(), options());
   expect(restored).toMatchObject({ base: { index: 3, term: 1 }, entries: [entry(4, 1)] });
@@ -492,7 +493,7 @@ test('after the log is replaced, the next segment head continues from the new ba
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   await persist(wal, { entries: logOf(1, 1, 1, 1, 1) });
   await persist(wal, { base: { index: logIndex(3), term: term(2) }, isReplaced: true });
-  wal.removeBehind(logIndex(3));
+  wal.removeUpTo(logIndex(3));
   while (disk.files.has(segmentName(2))) await new Promise(setImmediate);
   await persist(wal, { entries: [entry(4, 2)] });
   const { restored } = await Wal.open(disk.afterCrash(), options());
@@ -515,7 +516,7 @@ test('the log base is synced before segments are removed, even with fsync=never 
   const { wal } = await Wal.open(disk, options({ fsync: 'never', segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
   await persist(wal, { base: { index: logIndex(2), term: term(1) } });
-  wal.removeBehind(logIndex(2));
+  wal.removeUpTo(logIndex(2));
   while (disk.files.has(segmentName(1))) await new Promise(setImmediate);
   const { restored } = await Wal.open(disk.afterCrash(), options());
   expect(restored).toMatchObject({ base: { index: 2, term: 1 }, entries: [entry(3, 1)] });
@@ -534,7 +535,7 @@ test('the WAL removes no segment after a disk failure', async () => {
   await wal.syncNow();
   expect(disk.syncs, 'a failed fsync is not retried').toBe(syncs);
   const names = [...disk.files.keys()];
-  wal.removeBehind(logIndex(2));
+  wal.removeUpTo(logIndex(2));
   for (let i = 0; i < 9; i++) await new Promise(setImmediate);
   expect([...disk.files.keys()]).toEqual(names);
   expect(failures).toHaveLength(1);
@@ -570,7 +571,7 @@ test('each segment removal is synced before the next one (§7)', async () => {
   const done: string[] = [];
   disk.remove = async (name) => void done.push(name);
   disk.syncDirectory = async () => void done.push('sync');
-  wal.removeBehind(logIndex(3));
+  wal.removeUpTo(logIndex(3));
   for (let i = 0; i < 9; i++) await new Promise(setImmediate);
   expect(done.slice(0, 4)).toEqual([segmentName(1), 'sync', segmentName(2), 'sync']);
 });

@@ -1,13 +1,13 @@
 import { type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { Configuration } from '../core/configuration.ts';
-import type { Restored } from '../core/core.ts';
+import type { RestoredState } from '../core/core.ts';
 import { isOwnDirectory } from '../core/rules.ts';
 import type { HardState, LogIndex, LogPosition } from '../core/types.ts';
 import type { Disk } from './ports.ts';
 
 import {
-  beginsWithHead,
+  startsWithSegmentHead,
   type ReplayedBatch,
   WalContents,
   type WalIdentity,
@@ -16,7 +16,7 @@ import {
   writeIdentity,
   writeRecords,
 } from './wal-records.ts';
-import { type LogEnd, readDirectory, renewTail } from './wal-recovery.ts';
+import { type LogEnd, readDirectory, rewriteTail } from './wal-recovery.ts';
 import {
   encodeBatch,
   segmentName,
@@ -25,7 +25,7 @@ import {
   type TornEnd,
   WalDamage,
 } from './wal-segments.ts';
-import { type Segment, Segments } from './wal-compaction.ts';
+import { type Segment, SegmentList } from './wal-compaction.ts';
 import { SpareSegment } from './wal-spare.ts';
 
 export { WalDamage } from './wal-segments.ts';
@@ -37,7 +37,7 @@ export const SEGMENT_BYTES_MAX: number = 8 * 1024 * 1024;
  * A compaction starts a new segment if the current one is at least 1/N full. By then most of its
  * preallocated zeros are used and the next segment is ready.
  */
-const COMPACTED_SHARE = 2;
+const COMPACTION_ROLL_DIVISOR = 2;
 
 /**
  * `always` syncs each batch before acknowledging it. `interval` relies on the owner calling
@@ -100,10 +100,10 @@ export class Wal {
   #configuration: Configuration | undefined;
   #isNewcomer: boolean;
   #patienceNs: number | undefined;
-  readonly #segments: Segments;
+  readonly #segments: SegmentList;
   #removing: Promise<void> = Promise.resolve();
   /** Whether the current segment was preallocated. */
-  #segmentIsPrepared = false;
+  #segmentIsPreallocated = false;
   readonly #segmentBytesMax: number;
   readonly #spare: SpareSegment;
   #waiting: Batch = { records: [], done: [] };
@@ -126,7 +126,11 @@ export class Wal {
     this.#configuration = stored.contents.configuration ?? options.configuration;
     this.#isNewcomer = stored.contents.isNewcomer;
     this.#patienceNs = stored.contents.patienceNs;
-    this.#segments = Segments.goOn(stored.segments, end.segment, stored.log.batches.length > 0);
+    this.#segments = SegmentList.resume(
+      stored.segments,
+      end.segment,
+      stored.log.batches.length > 0,
+    );
     this.#segmentBytesMax = options.segmentBytesMax ?? SEGMENT_BYTES_MAX;
     this.#spare = new SpareSegment(disk, this.#segmentBytesMax);
   }
@@ -143,7 +147,7 @@ export class Wal {
     options: WalOptions,
   ): Promise<{
     readonly wal: Wal;
-    readonly restored: Restored;
+    readonly restored: RestoredState;
     readonly torn: readonly TornEnd[];
     readonly tornBytes: number;
   }> {
@@ -155,7 +159,7 @@ export class Wal {
 
   /** The second half of `open`. Only it writes, so a rejected directory stays intact. */
   static async resume(disk: Disk, options: WalOptions, stored: StoredWal): Promise<Wal> {
-    const wal = new Wal(disk, options, await renewTail(disk, stored.log, options.salt), stored);
+    const wal = new Wal(disk, options, await rewriteTail(disk, stored.log, options.salt), stored);
     const { identity, configuration, patienceNs = 0 } = stored.contents;
     const isNew = identity === undefined;
     const first: WalRecords = {
@@ -165,7 +169,7 @@ export class Wal {
       ...((options.patienceNs ?? 0) > patienceNs ? { patienceNs: options.patienceNs } : {}),
     };
     const isComplete = Object.values(first).every((record) => record === undefined);
-    if (!isComplete) await wal.#begin(isNew, first);
+    if (!isComplete) await wal.#writeStartupRecords(isNew, first);
     return wal;
   }
 
@@ -187,7 +191,7 @@ export class Wal {
    *
    * SAFETY (Raft §7): call this only after the snapshot and the record of the new base are durable.
    */
-  removeBehind(base: LogIndex): void {
+  removeUpTo(base: LogIndex): void {
     const run = async (): Promise<void> => {
       // In modes other than `always` the base record may not be synced yet.
       if (this.#options.fsync !== 'always') await this.syncNow();
@@ -238,12 +242,12 @@ export class Wal {
   }
 
   /** Writes the startup records that a new or old WAL lacks, or that a setting has changed. */
-  async #begin(isEmpty: boolean, first: WalRecords): Promise<void> {
+  async #writeStartupRecords(isEmpty: boolean, first: WalRecords): Promise<void> {
     this.#append((writer) => {
       if (isEmpty) writeIdentity(writer, this.#options.identity);
       writeRecords(writer, [first]);
     });
-    this.#segments.wrote(this.#segment, { ...this.#note([first]), hasHead: isEmpty });
+    this.#segments.recordBatch(this.#segment, { ...this.#trackRecords([first]), hasHead: isEmpty });
     this.#options.onWritten?.(this.#segment, this.#segmentBytes, []);
     await this.#syncSegment();
     this.#synced = this.#number - 1;
@@ -279,7 +283,7 @@ export class Wal {
   /** Turns synchronous disk errors into rejections. */
   #write(batch: Batch): Promise<void> {
     try {
-      return this.#beginsSegment(batch) ? this.#writeNextSegment(batch) : this.#writeBatch(batch);
+      return this.#needsNewSegment(batch) ? this.#writeNextSegment(batch) : this.#writeBatch(batch);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -289,16 +293,19 @@ export class Wal {
    * A base record goes to a short segment with a head, so that earlier segments can be removed soon
    * and recovery has little to read.
    */
-  #beginsSegment({ records }: Batch): boolean {
+  #needsNewSegment({ records }: Batch): boolean {
     if (this.#isSegmentDone()) return true;
     if (!records.some(({ base }) => base !== undefined)) return false;
-    return !this.#segments.hasHead || this.#segmentBytes >= this.#segmentBytesMax / COMPACTED_SHARE;
+    return (
+      !this.#segments.hasHead ||
+      this.#segmentBytes >= this.#segmentBytesMax / COMPACTION_ROLL_DIVISOR
+    );
   }
 
   /** A segment that was not preallocated ends as soon as a preallocated one is ready. */
   #isSegmentDone(): boolean {
     if (this.#segmentBytes >= this.#segmentBytesMax) return true;
-    return !this.#segmentIsPrepared && this.#spare.isReady;
+    return !this.#segmentIsPreallocated && this.#spare.isReady;
   }
 
   async #writeNextSegment(batch: Batch): Promise<void> {
@@ -306,8 +313,8 @@ export class Wal {
     await this.#syncSegment();
     this.#synced = this.#number - 1;
     const segment = segmentName(this.#number);
-    this.#segmentIsPrepared = this.#spare.isReady;
-    if (this.#segmentIsPrepared) await this.#spare.become(segment);
+    this.#segmentIsPreallocated = this.#spare.isReady;
+    if (this.#segmentIsPreallocated) await this.#spare.promote(segment);
     // SAFETY: `syncNow` may have failed in the meantime, after which nothing may be written.
     if (this.#hasFailed) return;
     this.#segment = segment;
@@ -331,7 +338,7 @@ export class Wal {
       if (hasHead) writeHead(writer, head);
       writeRecords(writer, batch.records);
     });
-    this.#segments.wrote(this.#segment, { ...this.#note(batch.records), hasHead });
+    this.#segments.recordBatch(this.#segment, { ...this.#trackRecords(batch.records), hasHead });
     this.#options.onWritten?.(this.#segment, this.#segmentBytes, batch.records);
     if (this.#options.fsync === 'always') return this.#syncSegment();
     // SAFETY: this record is always synced. Otherwise a cluster-wide power failure could leave only
@@ -348,10 +355,10 @@ export class Wal {
     this.#segmentBytes += bytes.length;
     this.batches += 1;
     // Preallocation pays off only when every batch is synced.
-    if (this.#options.fsync === 'always') this.#spare.written(bytes.length);
+    if (this.#options.fsync === 'always') this.#spare.onWritten(bytes.length);
   }
 
-  #note(batch: readonly WalRecords[]): Omit<ReplayedBatch, 'hasHead'> {
+  #trackRecords(batch: readonly WalRecords[]): Omit<ReplayedBatch, 'hasHead'> {
     const found = { maxIndex: 0, hasBase: false, isReplaced: false };
     for (const records of batch) {
       const { hardState, base, isReplaced, configuration, entries, isNewcomer } = records;
@@ -389,7 +396,7 @@ export class Wal {
 export interface StoredWal {
   /** The names of all files in the directory. */
   readonly names: readonly string[];
-  readonly restored: Restored;
+  readonly restored: RestoredState;
   /** The number of trailing bytes from torn writes. */
   readonly tornBytes: number;
   readonly log: StoredLog;
@@ -412,11 +419,11 @@ export async function readWal(
 ): Promise<StoredWal> {
   const { names, log } = await readDirectory(disk);
   const contents = new WalContents();
-  const segments = new Segments();
+  const segments = new SegmentList();
   // A crash can interrupt the removal of old segments. Batches before the first head are obsolete.
-  const head = log.batches.findIndex(({ payload }) => beginsWithHead(payload));
+  const head = log.batches.findIndex(({ payload }) => startsWithSegmentHead(payload));
   for (const [at, batch] of log.batches.entries()) {
-    segments.wrote(batch.file.name, at < head ? USELESS : replay(contents, batch));
+    segments.recordBatch(batch.file.name, at < head ? OBSOLETE_BATCH : replay(contents, batch));
   }
   if (contents.identity !== undefined) checkIdentity(contents.identity, identity, isOwn);
   else if (log.batches.length > 0) {
@@ -446,7 +453,12 @@ export async function readWal(
   };
 }
 
-const USELESS: ReplayedBatch = { maxIndex: 0, hasHead: false, hasBase: false, isReplaced: false };
+const OBSOLETE_BATCH: ReplayedBatch = {
+  maxIndex: 0,
+  hasHead: false,
+  hasBase: false,
+  isReplaced: false,
+};
 
 function replay(contents: WalContents, { payload, file, at }: StoredBatch): ReplayedBatch {
   try {

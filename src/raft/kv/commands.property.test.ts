@@ -37,11 +37,11 @@ test('a command round-trips through its encoding', () => {
 
 test('a timestamped command and a result round-trip through their encodings', () => {
   fc.assert(
-    fc.property(stamped(ANYTHING), result, (one, its) => {
+    fc.property(stamped(ANYTHING), result, (one, outcome) => {
       expect(decodeStamped(encodeStamped(one))).toEqual(one);
       const writer = new ByteWriter();
-      writeResult(writer, its);
-      expect(readResult(new ByteReader(writer.finish()))).toEqual(its);
+      writeResult(writer, outcome);
+      expect(readResult(new ByteReader(writer.finish()))).toEqual(outcome);
     }),
   );
 });

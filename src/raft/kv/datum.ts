@@ -58,11 +58,11 @@ export function readDatum(reader: ByteReader, depth: number = 0): Datum {
 }
 
 /** Returns the approximate size of a value in UTF-16 units. */
-export function unitsOf(datum: Datum): number {
+export function estimateSize(datum: Datum): number {
   if (typeof datum === 'string') return datum.length;
   if (typeof datum !== 'object' || datum === null) return 1;
   let units = 1;
-  for (const each of isList(datum) ? datum : Object.values(datum)) units += unitsOf(each);
+  for (const each of isList(datum) ? datum : Object.values(datum)) units += estimateSize(each);
   return units;
 }
 

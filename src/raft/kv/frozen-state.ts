@@ -26,13 +26,13 @@ const LAST_ROW = 255;
 export function freeze(timeMs: number, tables: readonly Rows[]): FrozenState {
   // All tables are frozen now, although they are read later.
   let frozen: readonly FrozenRows[] | undefined = tables.map((table) => table.freezeRows());
-  let [at, rows, isBegun] = [0, 0, false];
+  let [at, rows, hasHeader] = [0, 0, false];
   return {
     next(bytesMax) {
       if (frozen === undefined) return undefined;
       const writer = new ByteWriter(Math.min(bytesMax + LAST_ROW_BYTES, CAPACITY_MAX));
-      if (!isBegun) writer.u8(FIRST_ROW).u8(VERSION).u53(timeMs);
-      isBegun = true;
+      if (!hasHeader) writer.u8(FIRST_ROW).u8(VERSION).u53(timeMs);
+      hasHeader = true;
       while (writer.length < bytesMax || writer.length === 0) {
         const table = frozen[at];
         if (table === undefined) {
@@ -55,21 +55,21 @@ export function freeze(timeMs: number, tables: readonly Rows[]): FrozenState {
  *
  * @param tables - empty tables in the order that `freeze` was given
  */
-export class Restoring {
+export class TableRestorer {
   readonly #tables: readonly Rows[];
   #timeMs: number | undefined;
   #table = 0;
   #rows = 0;
-  #isWhole = false;
+  #isComplete = false;
 
   constructor(tables: readonly Rows[]) {
     this.#tables = tables;
   }
 
-  push(piece: Uint8Array): void {
-    const reader = new ByteReader(piece);
+  push(chunk: Uint8Array): void {
+    const reader = new ByteReader(chunk);
     while (reader.remaining > 0) {
-      if (this.#isWhole) throw new DecodeError('unexpected data after the end of the state');
+      if (this.#isComplete) throw new DecodeError('unexpected data after the end of the state');
       const kind = reader.u8();
       if (this.#timeMs === undefined) this.#timeMs = readFirst(reader, kind);
       else if (kind === LAST_ROW) this.#readLast(reader);
@@ -79,7 +79,7 @@ export class Restoring {
 
   /** Returns the log time. Throws a DecodeError if the state is incomplete. */
   finish(): number {
-    if (this.#timeMs === undefined || !this.#isWhole) {
+    if (this.#timeMs === undefined || !this.#isComplete) {
       throw new DecodeError('the state is truncated');
     }
     return this.#timeMs;
@@ -98,7 +98,7 @@ export class Restoring {
     const rows = reader.u53();
     if (rows !== this.#rows)
       throw new DecodeError(`expected ${rows} state rows, found ${this.#rows}`);
-    this.#isWhole = true;
+    this.#isComplete = true;
   }
 }
 

@@ -15,14 +15,14 @@ export const EXPIRY_MS_MAX: number = 24 * 60 * 60 * 1000;
 /** The limit for a value that grows by appends, in UTF-16 units because these are free to count. */
 export const APPENDED_UNITS_MAX: number = VALUE_BYTES_MAX;
 /** The limit on the size of a transaction's response, in UTF-16 units. */
-export const TXN_ANSWER_UNITS_MAX: number = 1024 * 1024;
+export const TXN_RESPONSE_UNITS_MAX: number = 1024 * 1024;
 /** Sets are limited because a read returns all elements at once. */
 export const SET_MAX: { readonly elements: number; readonly units: number } = {
   elements: 65_536,
   units: 1024 * 1024,
 };
 /** The limit on the responses that one session caches for retries. */
-export const SESSION_ANSWERS_MAX: { readonly count: number; readonly units: number } = {
+export const SESSION_RESPONSES_MAX: { readonly count: number; readonly units: number } = {
   count: 256,
   units: 1024 * 1024,
 };

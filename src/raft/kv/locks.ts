@@ -1,5 +1,5 @@
 import type { Datum } from './datum.ts';
-import { type Deadlines, later } from './deadlines.ts';
+import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
 import { applied, APPLIED, NOT_APPLIED, type Result } from './result.ts';
 import type { StateRules } from './state-rules.ts';
 import { type RowCodec, Table } from './table.ts';
@@ -10,17 +10,17 @@ interface Lock {
   /** The log time at which the lock expires. */
   readonly deadlineMs: number;
   /** The time of the lock's next expiry check, which precedes the deadline after a renewal. */
-  readonly lookMs: number;
+  readonly checkAtMs: number;
 }
 
 const LOCK: RowCodec<Lock> = {
-  write: (writer, { token, owner, deadlineMs, lookMs }) =>
-    void writer.u53(token).text(owner).u53(deadlineMs).u53(lookMs),
+  write: (writer, { token, owner, deadlineMs, checkAtMs }) =>
+    void writer.u53(token).text(owner).u53(deadlineMs).u53(checkAtMs),
   read: (reader) => ({
     token: reader.u53(),
     owner: reader.text(),
     deadlineMs: reader.u53(),
-    lookMs: reader.u53(),
+    checkAtMs: reader.u53(),
   }),
 };
 
@@ -34,10 +34,10 @@ const LOCK: RowCodec<Lock> = {
  */
 export class Locks {
   readonly table: Table<Lock> = new Table(LOCK);
-  readonly #deadlines: Deadlines;
+  readonly #deadlines: ExpiryQueue;
   readonly #rules: StateRules;
 
-  constructor(deadlines: Deadlines, rules: StateRules) {
+  constructor(deadlines: ExpiryQueue, rules: StateRules) {
     this.#deadlines = deadlines;
     this.#rules = rules;
   }
@@ -50,11 +50,11 @@ export class Locks {
   ): Result {
     const before = this.table.get(key);
     if (!this.#rules.mayAcquire({ deadlineMs: before?.deadlineMs, nowMs })) return NOT_APPLIED;
-    if (before !== undefined) this.#deadlines.remove(before.lookMs, nameOf(key));
+    if (before !== undefined) this.#deadlines.remove(before.checkAtMs, expiryName(key));
     const token = this.#rules.fencingToken({ index, before: before?.token });
-    const deadlineMs = later(nowMs, lock.ttlMs);
-    this.#deadlines.add(deadlineMs, nameOf(key));
-    this.table.set(key, { token, owner: lock.owner, deadlineMs, lookMs: deadlineMs });
+    const deadlineMs = addSaturating(nowMs, lock.ttlMs);
+    this.#deadlines.add(deadlineMs, expiryName(key));
+    this.table.set(key, { token, owner: lock.owner, deadlineMs, checkAtMs: deadlineMs });
     return applied(token);
   }
 
@@ -65,14 +65,14 @@ export class Locks {
   ): Result {
     const lock = this.#heldBy(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
-    const deadlineMs = later(nowMs, ttlMs);
+    const deadlineMs = addSaturating(nowMs, ttlMs);
     // A later deadline keeps the scheduled expiry check; an earlier one moves it forward.
-    const lookMs = Math.min(lock.lookMs, deadlineMs);
-    if (lookMs !== lock.lookMs) {
-      this.#deadlines.remove(lock.lookMs, nameOf(key));
-      this.#deadlines.add(lookMs, nameOf(key));
+    const checkAtMs = Math.min(lock.checkAtMs, deadlineMs);
+    if (checkAtMs !== lock.checkAtMs) {
+      this.#deadlines.remove(lock.checkAtMs, expiryName(key));
+      this.#deadlines.add(checkAtMs, expiryName(key));
     }
-    this.table.set(key, { ...lock, deadlineMs, lookMs });
+    this.table.set(key, { ...lock, deadlineMs, checkAtMs });
     return APPLIED;
   }
 
@@ -80,7 +80,7 @@ export class Locks {
     const lock = this.#heldBy(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     this.table.delete(key);
-    this.#deadlines.remove(lock.lookMs, nameOf(key));
+    this.#deadlines.remove(lock.checkAtMs, expiryName(key));
     return APPLIED;
   }
 
@@ -92,26 +92,26 @@ export class Locks {
   }
 
   /** Removes an expired lock and returns true, or reschedules its check. */
-  look(key: string, nowMs: number): boolean {
+  removeIfExpired(key: string, nowMs: number): boolean {
     const lock = this.table.get(key);
     if (lock === undefined) return false;
     if (lock.deadlineMs <= nowMs) return this.table.delete(key);
-    this.#deadlines.add(lock.deadlineMs, nameOf(key));
-    this.table.set(key, { ...lock, lookMs: lock.deadlineMs });
+    this.#deadlines.add(lock.deadlineMs, expiryName(key));
+    this.table.set(key, { ...lock, checkAtMs: lock.deadlineMs });
     return false;
   }
 
-  #heldBy(key: string, asked: number, nowMs: number): Lock | undefined {
+  #heldBy(key: string, presentedToken: number, nowMs: number): Lock | undefined {
     const lock = this.table.get(key);
     if (lock === undefined) return undefined;
     const { token, deadlineMs } = lock;
-    return this.#rules.isHolder({ token, asked, deadlineMs, nowMs }) ? lock : undefined;
+    return this.#rules.isHolder({ token, presentedToken, deadlineMs, nowMs }) ? lock : undefined;
   }
 }
 
 /** The prefix of lock names in the expiry queue. */
-export const LOCK_MARK = 'l';
+export const LOCK_PREFIX = 'l';
 
-function nameOf(key: string): string {
-  return LOCK_MARK + key;
+function expiryName(key: string): string {
+  return LOCK_PREFIX + key;
 }

@@ -22,7 +22,7 @@ export class Queues {
 
   enqueue(key: string, element: string): Result {
     const { head, tail } = this.ends.get(key) ?? EMPTY;
-    this.elements.set(rowOf(key, tail), element);
+    this.elements.set(elementKey(key, tail), element);
     this.ends.set(key, { head, tail: tail + 1 });
     return APPLIED;
   }
@@ -30,7 +30,7 @@ export class Queues {
   dequeue(key: string): Result {
     const ends = this.ends.get(key);
     if (ends === undefined) return NOT_APPLIED;
-    const row = rowOf(key, ends.head);
+    const row = elementKey(key, ends.head);
     const element = defined(
       this.elements.get(row),
       'a queue must have every element between its head and tail',
@@ -48,6 +48,6 @@ export class Queues {
   }
 }
 
-function rowOf(key: string, place: number): string {
-  return rowsPrefix(key) + orderedNumber(place);
+function elementKey(key: string, position: number): string {
+  return rowsPrefix(key) + orderedNumber(position);
 }

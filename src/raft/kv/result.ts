@@ -30,25 +30,28 @@ export function conflict(error: string): Result {
 }
 
 const REASONS = ['conflict', 'session'] as const satisfies readonly RefusalReason[];
-const FORM = { applied: 0, notApplied: 1, refused: 2 };
+const RESULT_TAGS = { applied: 0, notApplied: 1, refused: 2 };
 
 export function writeResult(writer: ByteWriter, result: Result): void {
   if (result.type === 'refused') {
-    writer.u8(FORM.refused);
+    writer.u8(RESULT_TAGS.refused);
     writeReason(writer, result.reason);
     writer.text(result.error);
   } else {
-    writeDatum(writer.u8(result.applied ? FORM.applied : FORM.notApplied), result.value);
+    writeDatum(
+      writer.u8(result.applied ? RESULT_TAGS.applied : RESULT_TAGS.notApplied),
+      result.value,
+    );
   }
 }
 
 export function readResult(reader: ByteReader): Result {
   const form = reader.u8();
-  if (form === FORM.refused) {
+  if (form === RESULT_TAGS.refused) {
     return { type: 'refused', reason: readReason(reader), error: reader.text() };
   }
-  if (form > FORM.refused) throw new DecodeError(`unknown result type ${form}`);
-  return { type: 'done', applied: form === FORM.applied, value: readDatum(reader) };
+  if (form > RESULT_TAGS.refused) throw new DecodeError(`unknown result type ${form}`);
+  return { type: 'done', applied: form === RESULT_TAGS.applied, value: readDatum(reader) };
 }
 
 export function writeReason(writer: ByteWriter, reason: RefusalReason): void {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
-import { EXPIRY_MS_MAX, SESSION_ANSWERS_MAX } from './limits.ts';
+import { EXPIRY_MS_MAX, SESSION_RESPONSES_MAX } from './limits.ts';
 import type { Result } from './result.ts';
 import { encodeStamped } from './stamped-command.ts';
-import { type Applied, StateMachine } from './state-machine.ts';
+import { type ApplyOutcome, StateMachine } from './state-machine.ts';
 
 const INCR: Command = { type: 'incr', key: 'n', by: 1 };
-const OVER = { type: 'refused', reason: 'session' };
+const SESSION_REJECTION = { type: 'refused', reason: 'session' };
 
 /** Applies entries one by one at a log time that the test sets. */
 class Log {
@@ -17,7 +17,7 @@ class Log {
   apply(
     command: Command,
     session?: { readonly id: number; readonly sequence: number; readonly acknowledged?: number },
-  ): Applied {
+  ): ApplyOutcome {
     this.#index += 1;
     const { acknowledged = 0, ...client } = session ?? {};
     const data = encodeStamped({ timeMs: this.timeMs, acknowledged, command });
@@ -93,7 +93,7 @@ test('a session discards acknowledged responses and rejects their sequence numbe
   log.apply(INCR, { id, sequence: 4, acknowledged: 3 });
   expect(log.apply(INCR, { id, sequence: 3 })).toMatchObject({ isRepeated: true });
   for (const sequence of [1, 2]) {
-    expect(log.apply(INCR, { id, sequence }).result).toMatchObject(OVER);
+    expect(log.apply(INCR, { id, sequence }).result).toMatchObject(SESSION_REJECTION);
   }
   expect(log.machine.read('n')).toBe('4');
 });
@@ -101,9 +101,9 @@ test('a session discards acknowledged responses and rejects their sequence numbe
 test('a session without acknowledgements caches only its newest responses', () => {
   const log = new Log();
   const id = log.open();
-  const { count } = SESSION_ANSWERS_MAX;
+  const { count } = SESSION_RESPONSES_MAX;
   for (let sequence = 0; sequence <= count; sequence++) log.apply(INCR, { id, sequence });
-  expect(log.apply(INCR, { id, sequence: 0 }).result).toMatchObject(OVER);
+  expect(log.apply(INCR, { id, sequence: 0 }).result).toMatchObject(SESSION_REJECTION);
   expect(log.apply(INCR, { id, sequence: 1 }).result).toEqual(done(2));
   expect(log.machine.read('n')).toBe(String(count + 1));
 });
@@ -111,12 +111,12 @@ test('a session without acknowledgements caches only its newest responses', () =
 test('a session evicts cached responses by size but always keeps the newest', () => {
   const log = new Log();
   const id = log.open();
-  const value = 'x'.repeat(SESSION_ANSWERS_MAX.units * 0.7);
+  const value = 'x'.repeat(SESSION_RESPONSES_MAX.units * 0.7);
   for (const key of ['a', 'b']) log.apply({ type: 'enqueue', key, element: value });
   log.apply({ type: 'dequeue', key: 'a' }, { id, sequence: 1 });
   expect(log.apply({ type: 'dequeue', key: 'a' }, { id, sequence: 1 }).isRepeated).toBe(true);
   log.apply({ type: 'dequeue', key: 'b' }, { id, sequence: 2 });
-  expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(OVER);
+  expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(SESSION_REJECTION);
   expect(log.apply(INCR, { id, sequence: 2 }).isRepeated).toBe(true);
 });
 
@@ -134,12 +134,12 @@ test('a write in an expired session is rejected instead of being applied again (
   );
   log.timeMs = 2998;
   for (const sequence of [1, 2, 3]) {
-    expect(log.apply(INCR, { id, sequence }).result).toMatchObject(OVER);
+    expect(log.apply(INCR, { id, sequence }).result).toMatchObject(SESSION_REJECTION);
   }
   expect(
     log.apply(INCR, { id: 777, sequence: 1 }).result,
     'the session never existed',
-  ).toMatchObject(OVER);
+  ).toMatchObject(SESSION_REJECTION);
   expect(log.machine.read('n')).toBe('2');
 });
 
@@ -151,7 +151,7 @@ test('a keep-alive extends a session, and closing ends it', () => {
   log.timeMs = 1800;
   expect(log.apply(INCR, { id, sequence: 1 }).result).toEqual(done(1));
   expect(log.apply({ type: 'close-session', id }).result).toMatchObject({ applied: true });
-  expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(OVER);
+  expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(SESSION_REJECTION);
   for (const type of ['keep-session', 'close-session'] as const) {
     expect(log.apply({ type, id }).result).toMatchObject({ applied: false });
   }
@@ -164,7 +164,7 @@ test('an entry with an earlier timestamp does not move log time backwards', () =
   log.apply(INCR);
   log.timeMs = 10;
   expect(log.machine.timeMs).toBe(5000);
-  expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(OVER);
+  expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(SESSION_REJECTION);
 });
 
 test('sessions and snapshots still work at the largest possible log time', () => {
@@ -174,8 +174,8 @@ test('sessions and snapshots still work at the largest possible log time', () =>
   expect(log.apply({ type: 'keep-session', id }).result).toMatchObject({ type: 'done' });
   using frozen = log.machine.freeze();
   const restoring = StateMachine.restoring();
-  for (let piece = frozen.next(10); piece !== undefined; piece = frozen.next(10)) {
-    restoring.push(piece);
+  for (let chunk = frozen.next(10); chunk !== undefined; chunk = frozen.next(10)) {
+    restoring.push(chunk);
   }
   expect(restoring.finish().timeMs).toBe(Number.MAX_SAFE_INTEGER);
 });

@@ -1,6 +1,6 @@
-import { unitsOf } from './datum.ts';
-import { type Deadlines, later } from './deadlines.ts';
-import { SESSION_ANSWERS_MAX } from './limits.ts';
+import { estimateSize } from './datum.ts';
+import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
+import { SESSION_RESPONSES_MAX } from './limits.ts';
 import { APPLIED, applied, NOT_APPLIED, readResult, type Result, writeResult } from './result.ts';
 import type { StateRules } from './state-rules.ts';
 import { orderedNumber, type RowCodec, Table } from './table.ts';
@@ -10,7 +10,7 @@ interface Session {
   /** The log time at which the session expires. */
   readonly deadlineMs: number;
   /** The time of the session's next expiry check, which may precede an extended deadline. */
-  readonly lookMs: number;
+  readonly checkAtMs: number;
   /** Lower sequence numbers are rejected, because their responses were discarded. */
   readonly floor: number;
   /** The number of cached responses; `units` is their approximate size. */
@@ -19,12 +19,12 @@ interface Session {
 }
 
 const SESSION: RowCodec<Session> = {
-  write: (writer, { expiryMs, deadlineMs, lookMs, floor, answers, units }) =>
-    void writer.u53(expiryMs).u53(deadlineMs).u53(lookMs).u53(floor).u53(answers).u53(units),
+  write: (writer, { expiryMs, deadlineMs, checkAtMs, floor, answers, units }) =>
+    void writer.u53(expiryMs).u53(deadlineMs).u53(checkAtMs).u53(floor).u53(answers).u53(units),
   read: (reader) => ({
     expiryMs: reader.u53(),
     deadlineMs: reader.u53(),
-    lookMs: reader.u53(),
+    checkAtMs: reader.u53(),
     floor: reader.u53(),
     answers: reader.u53(),
     units: reader.u53(),
@@ -51,24 +51,24 @@ export class Sessions {
   readonly table: Table<Session> = new Table(SESSION);
   /** The cached responses, keyed by session id and sequence number. */
   readonly answers: Table<Result> = new Table(RESULT);
-  readonly #deadlines: Deadlines;
+  readonly #deadlines: ExpiryQueue;
   readonly #rules: StateRules;
 
-  constructor(deadlines: Deadlines, rules: StateRules) {
+  constructor(deadlines: ExpiryQueue, rules: StateRules) {
     this.#deadlines = deadlines;
     this.#rules = rules;
   }
 
   /** @param id - the log index of the entry that opens the session */
   open(id: number, expiryMs: number, nowMs: number): Result {
-    const deadlineMs = later(nowMs, expiryMs);
-    const session = { expiryMs, deadlineMs, lookMs: deadlineMs, floor: 0, answers: 0, units: 0 };
+    const deadlineMs = addSaturating(nowMs, expiryMs);
+    const session = { expiryMs, deadlineMs, checkAtMs: deadlineMs, floor: 0, answers: 0, units: 0 };
     this.table.set(orderedNumber(id), session);
-    this.#deadlines.add(deadlineMs, nameOf(id));
+    this.#deadlines.add(deadlineMs, expiryName(id));
     return applied(id);
   }
 
-  keep(id: number, nowMs: number): Result {
+  keepAlive(id: number, nowMs: number): Result {
     const session = this.#alive(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
     this.#touch(id, session, nowMs);
@@ -78,7 +78,7 @@ export class Sessions {
   close(id: number, nowMs: number): Result {
     const session = this.#alive(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
-    this.#deadlines.remove(session.lookMs, nameOf(id));
+    this.#deadlines.remove(session.checkAtMs, expiryName(id));
     this.#forget(id);
     return APPLIED;
   }
@@ -89,7 +89,7 @@ export class Sessions {
    * @param acknowledged - the client has the responses to all lower sequence numbers
    * @returns the response if the write must not be applied; otherwise undefined
    */
-  begin(
+  beforeWrite(
     { id, sequence }: SessionWrite,
     acknowledged: number,
     nowMs: number,
@@ -100,22 +100,22 @@ export class Sessions {
       return refused('the session is over, or never was');
     }
     const floor = Math.max(session.floor, acknowledged);
-    const kept = this.#dropBelow(id, this.#touch(id, { ...session, floor }, nowMs));
-    if (this.#rules.isPastNumber({ sequence, floor: kept.floor })) {
+    const updated = this.#dropBelow(id, this.#touch(id, { ...session, floor }, nowMs));
+    if (this.#rules.isDiscardedSequence({ sequence, floor: updated.floor })) {
       return refused('the session is past this number');
     }
-    const result = this.#rules.keptAnswer(this.answers.get(rowOf(id, sequence)));
+    const result = this.#rules.cachedResponse(this.answers.get(responseKey(id, sequence)));
     return result === undefined ? undefined : { result, isRepeated: true };
   }
 
   /** Caches the result of a session write. */
-  end({ id, sequence }: SessionWrite, result: Result): void {
+  afterWrite({ id, sequence }: SessionWrite, result: Result): void {
     const session = this.table.get(orderedNumber(id));
     // A write may have closed its own session.
     if (session === undefined) return;
-    this.answers.set(rowOf(id, sequence), result);
+    this.answers.set(responseKey(id, sequence), result);
     const [answers, units] = [session.answers + 1, session.units + sizeOf(result)];
-    this.#dropMost(id, { ...session, answers, units });
+    this.#evictOverLimit(id, { ...session, answers, units });
   }
 
   get size(): number {
@@ -123,15 +123,15 @@ export class Sessions {
   }
 
   /** Removes an expired session and returns true, or reschedules its check. */
-  look(id: number, nowMs: number): boolean {
+  removeIfExpired(id: number, nowMs: number): boolean {
     const session = this.table.get(orderedNumber(id));
     if (session === undefined) return false;
     if (session.deadlineMs <= nowMs) {
       this.#forget(id);
       return true;
     }
-    this.#deadlines.add(session.deadlineMs, nameOf(id));
-    this.table.set(orderedNumber(id), { ...session, lookMs: session.deadlineMs });
+    this.#deadlines.add(session.deadlineMs, expiryName(id));
+    this.table.set(orderedNumber(id), { ...session, checkAtMs: session.deadlineMs });
     return false;
   }
 
@@ -141,36 +141,36 @@ export class Sessions {
   }
 
   #touch(id: number, session: Session, nowMs: number): Session {
-    const touched = { ...session, deadlineMs: later(nowMs, session.expiryMs) };
+    const touched = { ...session, deadlineMs: addSaturating(nowMs, session.expiryMs) };
     this.table.set(orderedNumber(id), touched);
     return touched;
   }
 
   #dropBelow(id: number, session: Session): Session {
-    let kept = session;
+    let updated = session;
     for (;;) {
       const first = this.#first(id);
       if (first === undefined || first.sequence >= session.floor) break;
-      kept = this.#drop(id, kept, first);
+      updated = this.#drop(id, updated, first);
     }
-    if (kept !== session) this.table.set(orderedNumber(id), kept);
-    return kept;
+    if (updated !== session) this.table.set(orderedNumber(id), updated);
+    return updated;
   }
 
   /** Evicts the oldest responses until the limits hold. The newest is kept, however large. */
-  #dropMost(id: number, session: Session): void {
-    let kept = session;
-    const { count, units } = SESSION_ANSWERS_MAX;
-    while (kept.answers > 1 && (kept.answers > count || kept.units > units)) {
+  #evictOverLimit(id: number, session: Session): void {
+    let updated = session;
+    const { count, units } = SESSION_RESPONSES_MAX;
+    while (updated.answers > 1 && (updated.answers > count || updated.units > units)) {
       const first = this.#first(id);
       if (first === undefined) break;
-      kept = this.#drop(id, { ...kept, floor: first.sequence + 1 }, first);
+      updated = this.#drop(id, { ...updated, floor: first.sequence + 1 }, first);
     }
-    this.table.set(orderedNumber(id), kept);
+    this.table.set(orderedNumber(id), updated);
   }
 
-  #drop(id: number, session: Session, { sequence, result }: Kept): Session {
-    this.answers.delete(rowOf(id, sequence));
+  #drop(id: number, session: Session, { sequence, result }: CachedResponse): Session {
+    this.answers.delete(responseKey(id, sequence));
     return {
       ...session,
       answers: session.answers - 1,
@@ -179,7 +179,7 @@ export class Sessions {
   }
 
   /** Returns the cached response with the lowest sequence number. */
-  #first(id: number): Kept | undefined {
+  #first(id: number): CachedResponse | undefined {
     const prefix = orderedNumber(id);
     const rows = this.answers.cursor(prefix);
     if (!rows.next() || !rows.key.startsWith(prefix)) return undefined;
@@ -191,29 +191,29 @@ export class Sessions {
     for (;;) {
       const first = this.#first(id);
       if (first === undefined) return;
-      this.answers.delete(rowOf(id, first.sequence));
+      this.answers.delete(responseKey(id, first.sequence));
     }
   }
 }
 
-interface Kept {
+interface CachedResponse {
   readonly sequence: number;
   readonly result: Result;
 }
 
 /** The prefix of session names in the expiry queue. */
-export const SESSION_MARK = 's';
+export const SESSION_PREFIX = 's';
 
-function nameOf(id: number): string {
-  return SESSION_MARK + orderedNumber(id);
+function expiryName(id: number): string {
+  return SESSION_PREFIX + orderedNumber(id);
 }
 
 /** Parses a session id from its name in the expiry queue, without the prefix. */
-export function sessionOf(name: string): number {
+export function parseSessionId(name: string): number {
   return Number.parseInt(name, 36);
 }
 
-function rowOf(id: number, sequence: number): string {
+function responseKey(id: number, sequence: number): string {
   return orderedNumber(id) + orderedNumber(sequence);
 }
 
@@ -223,5 +223,5 @@ function refused(error: string): { readonly result: Result; readonly isRepeated:
 
 /** Returns the approximate size of a cached response in UTF-16 units, including overhead. */
 function sizeOf(result: Result): number {
-  return 32 + (result.type === 'done' ? unitsOf(result.value) : result.error.length);
+  return 32 + (result.type === 'done' ? estimateSize(result.value) : result.error.length);
 }

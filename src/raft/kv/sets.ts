@@ -23,7 +23,7 @@ export class Sets {
   add(key: string, element: string): Result {
     const row = rowsPrefix(key) + element;
     if (this.elements.get(row) !== undefined) return NOT_APPLIED;
-    const { elements, units } = this.#grown(key, 1, element);
+    const { elements, units } = this.#sizeAfterChange(key, 1, element);
     if (elements > SET_MAX.elements || units > SET_MAX.units) return conflict('the set is full');
     this.sizes.set(key, { elements, units });
     this.elements.set(row, true);
@@ -32,7 +32,7 @@ export class Sets {
 
   remove(key: string, element: string): Result {
     if (!this.elements.delete(rowsPrefix(key) + element)) return NOT_APPLIED;
-    const size = this.#grown(key, -1, element);
+    const size = this.#sizeAfterChange(key, -1, element);
     if (size.elements === 0) this.sizes.delete(key);
     else this.sizes.set(key, size);
     return APPLIED;
@@ -47,7 +47,7 @@ export class Sets {
     return elements;
   }
 
-  #grown(key: string, by: 1 | -1, element: string): SetSize {
+  #sizeAfterChange(key: string, by: 1 | -1, element: string): SetSize {
     const { elements, units } = this.sizes.get(key) ?? EMPTY;
     return { elements: elements + by, units: units + by * (element.length + 1) };
   }

@@ -14,7 +14,7 @@ const sorted = (map: ReadonlyMap<string, number>): Rows =>
   [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
 /** A run of ascending, descending or scattered keys that are all written or all deleted. */
-const stretch = fc.record({
+const keyRun = fc.record({
   isDelete: fc.boolean(),
   from: fc.nat(3000),
   step: fc.constantFrom(1, -1, 7, 1009),
@@ -24,12 +24,12 @@ const keyOf = (number: number): string => `${((number % 3000) + 3000) % 3000}`;
 
 test('SortedTree behaves like a sorted Map, and frozen cursors are unaffected by later changes', () => {
   fc.assert(
-    fc.property(fc.array(stretch, { maxLength: 30 }), fc.nat(50), (stretches, read) => {
+    fc.property(fc.array(keyRun, { maxLength: 30 }), fc.nat(50), (keyRuns, read) => {
       const tree = new SortedTree<number>();
       const map = new Map<string, number>();
       const frozen: { cursor: Cursor<number>; expected: Rows; seen: Rows }[] = [];
       let value = 0;
-      for (const { isDelete, from, step, count } of stretches) {
+      for (const { isDelete, from, step, count } of keyRuns) {
         const expected = sorted(map);
         frozen.push({ cursor: tree.freeze(), expected, seen: [] });
         for (let i = 0; i < count; i++) {

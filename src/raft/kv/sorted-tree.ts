@@ -4,7 +4,7 @@ import { assert, defined } from '../../lib/assert.ts';
 const FANOUT_MAX = 64;
 /** Small siblings are merged only up to this size, so that they are not split again soon. */
 const MERGED_MAX = 48;
-const SMALL = 16;
+const MERGE_THRESHOLD = 16;
 
 /** Identifies the tree version that may modify a node in place. Freezing replaces the owner. */
 type Owner = object;
@@ -43,13 +43,13 @@ export class SortedTree<V> {
 
   get(key: string): V | undefined {
     let node = this.#root;
-    while (!node.isLeaf) node = childAt(node, childOf(node, key));
-    const at = placeOf(node.keys, key);
+    while (!node.isLeaf) node = childAt(node, findChildIndex(node, key));
+    const at = lowerBound(node.keys, key);
     return node.keys[at] === key ? node.values[at] : undefined;
   }
 
   set(key: string, value: V): void {
-    const root = this.#own(this.#root);
+    const root = this.#ensureOwned(this.#root);
     this.#root = root;
     const split = this.#put(root, key, value);
     if (split === undefined) return;
@@ -61,9 +61,9 @@ export class SortedTree<V> {
   delete(key: string): boolean {
     // Deleting an absent key must not copy any node.
     if (this.get(key) === undefined) return false;
-    let root = this.#own(this.#root);
+    let root = this.#ensureOwned(this.#root);
     this.#remove(root, key);
-    while (!root.isLeaf && root.children.length === 1) root = this.#own(childAt(root, 0));
+    while (!root.isLeaf && root.children.length === 1) root = this.#ensureOwned(childAt(root, 0));
     this.#root = root;
     this.#size -= 1;
     return true;
@@ -80,8 +80,8 @@ export class SortedTree<V> {
     return new Cursor(this.#root, '');
   }
 
-  #own<N extends Node<V>>(node: N): N;
-  #own(node: Node<V>): Node<V> {
+  #ensureOwned<N extends Node<V>>(node: N): N;
+  #ensureOwned(node: Node<V>): Node<V> {
     if (node.owner === this.#owner) return node;
     const [owner, keys] = [this.#owner, node.keys.slice()];
     return node.isLeaf
@@ -90,7 +90,7 @@ export class SortedTree<V> {
   }
 
   #ownChild(branch: Branch<V>, at: number): Node<V> {
-    const child = this.#own(childAt(branch, at));
+    const child = this.#ensureOwned(childAt(branch, at));
     branch.children[at] = child;
     return child;
   }
@@ -98,7 +98,7 @@ export class SortedTree<V> {
   /** Returns the upper half of the node if it had to be split. */
   #put(node: Node<V>, key: string, value: V): Node<V> | undefined {
     if (node.isLeaf) {
-      const at = placeOf(node.keys, key);
+      const at = lowerBound(node.keys, key);
       if (node.keys[at] === key) {
         node.values[at] = value;
         return undefined;
@@ -107,7 +107,7 @@ export class SortedTree<V> {
       insert(node.keys, at, key);
       insert(node.values, at, value);
     } else {
-      const at = childOf(node, key);
+      const at = findChildIndex(node, key);
       const split = this.#put(this.#ownChild(node, at), key, value);
       if (split === undefined) return undefined;
       insert(node.keys, at + 1, defined(split.keys[0], 'a split node must not be empty'));
@@ -129,15 +129,15 @@ export class SortedTree<V> {
 
   #remove(node: Node<V>, key: string): void {
     if (node.isLeaf) {
-      const at = placeOf(node.keys, key);
+      const at = lowerBound(node.keys, key);
       node.keys.splice(at, 1);
       node.values.splice(at, 1);
       return;
     }
-    const at = childOf(node, key);
+    const at = findChildIndex(node, key);
     const child = this.#ownChild(node, at);
     this.#remove(child, key);
-    if (child.keys.length >= SMALL) return;
+    if (child.keys.length >= MERGE_THRESHOLD) return;
     if (child.keys.length === 0) {
       node.keys.splice(at, 1);
       node.children.splice(at, 1);
@@ -171,17 +171,17 @@ export class Cursor<V> {
   #leaf: Leaf<V>;
   #at: number;
   /** The path from the root, with the current child index of each branch. */
-  readonly #above: { readonly branch: Branch<V>; at: number }[] = [];
+  readonly #path: { readonly branch: Branch<V>; at: number }[] = [];
 
   constructor(root: Node<V>, from: string) {
     let node = root;
     while (!node.isLeaf) {
-      const at = childOf(node, from);
-      this.#above.push({ branch: node, at });
+      const at = findChildIndex(node, from);
+      this.#path.push({ branch: node, at });
       node = childAt(node, at);
     }
     this.#leaf = node;
-    this.#at = placeOf(node.keys, from) - 1;
+    this.#at = lowerBound(node.keys, from) - 1;
   }
 
   get value(): V {
@@ -199,21 +199,21 @@ export class Cursor<V> {
 
   /** Relies on the invariant that only a root leaf can be empty. */
   #nextLeaf(): boolean {
-    let level = this.#above.length - 1;
+    let level = this.#path.length - 1;
     for (; level >= 0; level--) {
-      const { branch, at } = defined(this.#above[level], 'within');
+      const { branch, at } = defined(this.#path[level], 'within');
       if (at + 1 < branch.children.length) break;
     }
-    const turn = this.#above[level];
+    const turn = this.#path[level];
     if (turn === undefined) {
       this.#at = this.#leaf.keys.length;
       return false;
     }
     turn.at += 1;
     let node = childAt(turn.branch, turn.at);
-    this.#above.length = level + 1;
+    this.#path.length = level + 1;
     while (!node.isLeaf) {
-      this.#above.push({ branch: node, at: 0 });
+      this.#path.push({ branch: node, at: 0 });
       node = childAt(node, 0);
     }
     this.#leaf = node;
@@ -227,7 +227,7 @@ function childAt<V>(branch: Branch<V>, at: number): Node<V> {
 }
 
 /** Returns the index of the child whose range contains the key. */
-function childOf({ keys }: Branch<unknown>, key: string): number {
+function findChildIndex({ keys }: Branch<unknown>, key: string): number {
   let low = 1;
   let high = keys.length;
   while (low < high) {
@@ -239,7 +239,7 @@ function childOf({ keys }: Branch<unknown>, key: string): number {
 }
 
 /** Returns the index of the first key that is at least `key`. */
-function placeOf(keys: readonly string[], key: string): number {
+function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DecodeError } from '../../lib/bytes.ts';
 import type { Result } from './result.ts';
-import { type FrozenState, READS, StateMachine } from './state-machine.ts';
+import { type FrozenState, READ_TARGETS, StateMachine } from './state-machine.ts';
 import { encodeStamped, type StampedCommand } from './stamped-command.ts';
 import { commands, FEW } from './testing/arbitrary-commands.ts';
 import { NaiveMachine } from './testing/naive-machine.ts';
@@ -49,24 +49,24 @@ function withoutText(result: Result): Result {
   return result.type === 'refused' ? { ...result, error: '' } : result;
 }
 
-function* piecesOf(frozen: FrozenState, bytesMax: number): Generator<Uint8Array> {
-  for (let piece = frozen.next(bytesMax); piece !== undefined; piece = frozen.next(bytesMax)) {
-    yield piece;
+function* readChunks(frozen: FrozenState, bytesMax: number): Generator<Uint8Array> {
+  for (let chunk = frozen.next(bytesMax); chunk !== undefined; chunk = frozen.next(bytesMax)) {
+    yield chunk;
   }
 }
 
 function bytesOf(machine: StateMachine): string {
   using frozen = machine.freeze();
-  return hexOf(piecesOf(frozen, 100_000));
+  return hexOf(readChunks(frozen, 100_000));
 }
 
-function hexOf(pieces: Iterable<Uint8Array>): string {
-  return Array.from(pieces, (piece) => Buffer.from(piece).toString('hex')).join('');
+function hexOf(chunks: Iterable<Uint8Array>): string {
+  return Array.from(chunks, (chunk) => Buffer.from(chunk).toString('hex')).join('');
 }
 
-function restore(pieces: Iterable<Uint8Array>): StateMachine {
+function restore(chunks: Iterable<Uint8Array>): StateMachine {
   const restoring = StateMachine.restoring();
-  for (const piece of pieces) restoring.push(piece);
+  for (const chunk of chunks) restoring.push(chunk);
   return restoring.finish();
 }
 
@@ -81,7 +81,7 @@ test('the state machine matches a naive reference model in results, reads, expir
         expect(machine.timeMs).toBe(naive.timeMs);
       }
       for (const key of KEYS) {
-        for (const of of READS) expect(machine.read(key, of)).toEqual(naive.read(key, of));
+        for (const of of READ_TARGETS) expect(machine.read(key, of)).toEqual(naive.read(key, of));
       }
     }),
     { numRuns: 500 },
@@ -95,19 +95,19 @@ test('a state machine restored from a frozen state behaves like the original', (
       for (const [i, one] of steps.slice(0, at).entries()) apply(machine, i + 1, one);
       const expected = bytesOf(machine);
       using frozen = machine.freeze();
-      const pieces: Uint8Array[] = [];
+      const chunks: Uint8Array[] = [];
       const rest = steps.slice(at);
       const results = rest.map((one, i) => {
         // The frozen state is read incrementally while commands are applied.
-        const piece = i % 3 === 0 ? frozen.next(bytesMax) : undefined;
-        if (piece !== undefined) pieces.push(piece);
+        const chunk = i % 3 === 0 ? frozen.next(bytesMax) : undefined;
+        if (chunk !== undefined) chunks.push(chunk);
         return apply(machine, at + i + 1, one);
       });
-      pieces.push(...piecesOf(frozen, bytesMax));
-      expect(hexOf(pieces), 'chunk sizes and later commands do not affect the bytes').toBe(
+      chunks.push(...readChunks(frozen, bytesMax));
+      expect(hexOf(chunks), 'chunk sizes and later commands do not affect the bytes').toBe(
         expected,
       );
-      const restored = restore(pieces);
+      const restored = restore(chunks);
       expect(bytesOf(restored)).toBe(expected);
       const again = rest.map((one, i) => apply(restored, at + i + 1, one));
       expect(again).toEqual(results);
@@ -123,16 +123,16 @@ test('a frozen state that is truncated, reordered or has trailing data is reject
       const machine = new StateMachine();
       for (const [i, one] of steps.entries()) apply(machine, i + 1, one);
       using frozen = machine.freeze();
-      const pieces = [...piecesOf(frozen, 1)];
-      const whole = Buffer.from(hexOf(pieces), 'hex');
+      const chunks = [...readChunks(frozen, 1)];
+      const whole = Buffer.from(hexOf(chunks), 'hex');
       expect(() => restore([whole.subarray(0, cut % whole.length)])).toThrow(DecodeError);
       expect(() => restore([whole, whole])).toThrow(DecodeError);
-      expect(() => restore(pieces.toSpliced(cut % pieces.length, 1))).toThrow(DecodeError);
-      if (pieces.length < 3) return;
-      const at = cut % (pieces.length - 1);
-      const [one, other] = [pieces[at], pieces[at + 1]];
+      expect(() => restore(chunks.toSpliced(cut % chunks.length, 1))).toThrow(DecodeError);
+      if (chunks.length < 3) return;
+      const at = cut % (chunks.length - 1);
+      const [one, other] = [chunks[at], chunks[at + 1]];
       if (one === undefined || other === undefined) return;
-      expect(() => restore(pieces.toSpliced(at, 2, other, one))).toThrow(DecodeError);
+      expect(() => restore(chunks.toSpliced(at, 2, other, one))).toThrow(DecodeError);
     }),
   );
 });
@@ -148,7 +148,7 @@ test('a frozen state is returned in chunks of about the requested size', () => {
     });
   }
   using frozen = machine.freeze();
-  const sizes = Array.from(piecesOf(frozen, 4096), (piece) => piece.length);
+  const sizes = Array.from(readChunks(frozen, 4096), (chunk) => chunk.length);
   expect(sizes.length).toBeGreaterThan(50);
   // A chunk exceeds the limit by at most one row.
   expect(Math.max(...sizes)).toBeLessThan(4096 + 32);

@@ -1,17 +1,17 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Command } from './commands.ts';
 import type { Datum } from './datum.ts';
-import { Deadlines } from './deadlines.ts';
-import { freeze, type FrozenState, Restoring } from './frozen-state.ts';
-import { LOCK_MARK, Locks } from './locks.ts';
+import { ExpiryQueue } from './expiry-queue.ts';
+import { freeze, type FrozenState, TableRestorer } from './frozen-state.ts';
+import { LOCK_PREFIX, Locks } from './locks.ts';
 import { Queues } from './queues.ts';
 import type { Result } from './result.ts';
 import { STATE_RULES, type StateRules } from './state-rules.ts';
-import { sessionOf, Sessions, type SessionWrite } from './sessions.ts';
+import { parseSessionId, Sessions, type SessionWrite } from './sessions.ts';
 import { Sets } from './sets.ts';
 import { decodeStamped } from './stamped-command.ts';
 import type { Rows } from './table.ts';
-import { operate, Values } from './values.ts';
+import { applyOperation, Values } from './values.ts';
 
 export type { FrozenState } from './frozen-state.ts';
 
@@ -24,7 +24,7 @@ export interface CommandEntry {
 }
 
 /** The outcome of applying an entry, which is the same on every replica. */
-export interface Applied {
+export interface ApplyOutcome {
   readonly result: Result;
   /** Whether the entry is a retry, which had no effect and returns the original result. */
   readonly isRepeated: boolean;
@@ -33,10 +33,10 @@ export interface Applied {
 }
 
 /** The object types that a read can address. */
-export const READS = ['value', 'set', 'queue', 'lock'] as const;
-export type ReadOf = (typeof READS)[number];
+export const READ_TARGETS = ['value', 'set', 'queue', 'lock'] as const;
+export type ReadTarget = (typeof READ_TARGETS)[number];
 
-const NOTHING_EXPIRED: Applied['expired'] = { sessions: 0, locks: 0 };
+const NOTHING_EXPIRED: ApplyOutcome['expired'] = { sessions: 0, locks: 0 };
 
 /**
  * The replicated key-value store. The same entries in the same order give the same state.
@@ -49,7 +49,7 @@ export class StateMachine {
   readonly #values = new Values();
   readonly #sets = new Sets();
   readonly #queues = new Queues();
-  readonly #deadlines = new Deadlines();
+  readonly #deadlines = new ExpiryQueue();
   readonly #locks: Locks;
   readonly #sessions: Sessions;
   #timeMs = 0;
@@ -60,22 +60,22 @@ export class StateMachine {
   }
 
   /** @throws DecodeError if this version cannot decode the entry; the node must then stop */
-  apply({ index, client, data }: CommandEntry): Applied {
+  apply({ index, client, data }: CommandEntry): ApplyOutcome {
     const { timeMs, acknowledged, command } = decodeStamped(data);
     if (timeMs > this.#timeMs) this.#timeMs = timeMs;
-    const expired = this.#deadlines.table.size === 0 ? NOTHING_EXPIRED : this.#clear();
+    const expired = this.#deadlines.table.size === 0 ? NOTHING_EXPIRED : this.#removeExpired();
     if (client === undefined) {
-      return { result: this.#do(command, index), isRepeated: false, expired };
+      return { result: this.#execute(command, index), isRepeated: false, expired };
     }
-    const known = this.#sessions.begin(client, acknowledged, this.#timeMs);
+    const known = this.#sessions.beforeWrite(client, acknowledged, this.#timeMs);
     if (known !== undefined) return { ...known, expired };
-    const result = this.#do(command, index);
-    this.#sessions.end(client, result);
+    const result = this.#execute(command, index);
+    this.#sessions.afterWrite(client, result);
     return { result, isRepeated: false, expired };
   }
 
   /** Returns a key's value, a set's sorted elements, a queue's length or a lock's holder. */
-  read(key: string, of: ReadOf = 'value'): Datum {
+  read(key: string, of: ReadTarget = 'value'): Datum {
     switch (of) {
       case 'value':
         return this.#values.read(key);
@@ -114,14 +114,14 @@ export class StateMachine {
   /** Builds a state machine from the chunks of a frozen state, in order and split at any rows. */
   static restoring(rules?: StateRules): {
     /** Takes time proportional to the chunk. Throws a DecodeError for invalid rows. */
-    push(piece: Uint8Array): void;
+    push(chunk: Uint8Array): void;
     /** @throws DecodeError if the state is incomplete */
     finish(): StateMachine;
   } {
     const machine = new StateMachine(rules);
-    const restoring = new Restoring(machine.#tables());
+    const restoring = new TableRestorer(machine.#tables());
     return {
-      push: (piece) => restoring.push(piece),
+      push: (chunk) => restoring.push(chunk),
       finish() {
         machine.#timeMs = restoring.finish();
         return machine;
@@ -144,14 +144,14 @@ export class StateMachine {
     ];
   }
 
-  #do(command: Command, index: number): Result {
+  #execute(command: Command, index: number): Result {
     const nowMs = this.#timeMs;
     switch (command.type) {
       case 'put':
       case 'delete':
       case 'incr':
       case 'append':
-        return operate(this.#values, command);
+        return applyOperation(this.#values, command);
       case 'cas':
         return this.#values.cas(command.key, command.from, command.to);
       case 'txn':
@@ -173,7 +173,7 @@ export class StateMachine {
       case 'open-session':
         return this.#sessions.open(index, command.expiryMs, nowMs);
       case 'keep-session':
-        return this.#sessions.keep(command.id, nowMs);
+        return this.#sessions.keepAlive(command.id, nowMs);
       case 'close-session':
         return this.#sessions.close(command.id, nowMs);
       default:
@@ -181,12 +181,13 @@ export class StateMachine {
     }
   }
 
-  #clear(): Applied['expired'] {
+  #removeExpired(): ApplyOutcome['expired'] {
     let [sessions, locks] = [0, 0];
-    this.#deadlines.clear(this.#timeMs, (what) => {
+    this.#deadlines.checkDue(this.#timeMs, (what) => {
       const name = what.slice(1);
-      if (what.startsWith(LOCK_MARK)) locks += Number(this.#locks.look(name, this.#timeMs));
-      else sessions += Number(this.#sessions.look(sessionOf(name), this.#timeMs));
+      if (what.startsWith(LOCK_PREFIX))
+        locks += Number(this.#locks.removeIfExpired(name, this.#timeMs));
+      else sessions += Number(this.#sessions.removeIfExpired(parseSessionId(name), this.#timeMs));
     });
     return sessions + locks === 0 ? NOTHING_EXPIRED : { sessions, locks };
   }

@@ -6,8 +6,8 @@ import type { Result } from './result.ts';
  */
 export interface StateRules {
   readonly refusesUnknownSession: typeof refusesUnknownSession;
-  readonly keptAnswer: typeof keptAnswer;
-  readonly isPastNumber: typeof isPastNumber;
+  readonly cachedResponse: typeof cachedResponse;
+  readonly isDiscardedSequence: typeof isDiscardedSequence;
   readonly mayAcquire: typeof mayAcquire;
   readonly isHolder: typeof isHolder;
   readonly fencingToken: typeof fencingToken;
@@ -19,12 +19,12 @@ export function refusesUnknownSession(): boolean {
 }
 
 /** A retried sequence number gets its original response and has no effect (thesis §6.3). */
-export function keptAnswer(first: Result | undefined): Result | undefined {
+export function cachedResponse(first: Result | undefined): Result | undefined {
   return first;
 }
 
 /** A write is not applied if the response to its sequence number was discarded (thesis §6.3). */
-export function isPastNumber(write: {
+export function isDiscardedSequence(write: {
   readonly sequence: number;
   readonly floor: number;
 }): boolean {
@@ -43,11 +43,11 @@ export function mayAcquire(lock: {
 /** Only the holder of an unexpired lock may renew or release it (Chubby, Burrows 2006, §2.4). */
 export function isHolder(lock: {
   readonly token: number;
-  readonly asked: number;
+  readonly presentedToken: number;
   readonly deadlineMs: number;
   readonly nowMs: number;
 }): boolean {
-  return lock.token === lock.asked && lock.deadlineMs > lock.nowMs;
+  return lock.token === lock.presentedToken && lock.deadlineMs > lock.nowMs;
 }
 
 /** Tokens increase with each grant, so a resource can reject an older holder (Chubby, §2.4). */
@@ -63,8 +63,8 @@ export function fencingToken(grant: {
 /** The correct rules, without any planted defect. */
 export const STATE_RULES: StateRules = {
   refusesUnknownSession,
-  keptAnswer,
-  isPastNumber,
+  cachedResponse,
+  isDiscardedSequence,
   mayAcquire,
   isHolder,
   fencingToken,

@@ -1,6 +1,6 @@
 import { assertNever } from '../../lib/assert.ts';
-import { unitsOf, type Datum } from './datum.ts';
-import { APPENDED_UNITS_MAX, TXN_ANSWER_UNITS_MAX } from './limits.ts';
+import { estimateSize, type Datum } from './datum.ts';
+import { APPENDED_UNITS_MAX, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
 import { applied, APPLIED, conflict, NOT_APPLIED, type Result } from './result.ts';
 import { Table, TEXT } from './table.ts';
 import type { Compare, Operation, Transaction } from './transaction.ts';
@@ -32,18 +32,18 @@ export class Values implements Store {
 
   transact({ compares, success, failure }: Transaction): Result {
     const holds = compares.every((compare) => this.#holds(compare));
-    const draft = new Draft(this);
-    const answers: Datum[] = [];
+    const draft = new TransactionBuffer(this);
+    const results: Datum[] = [];
     let units = 0;
     for (const operation of holds ? success : failure) {
-      const result = operate(draft, operation);
+      const result = applyOperation(draft, operation);
       if (result.type === 'refused') return result;
-      units += unitsOf(result.value);
-      if (units > TXN_ANSWER_UNITS_MAX) return conflict('the transaction would read too much');
-      answers.push(result.value);
+      units += estimateSize(result.value);
+      if (units > TXN_RESPONSE_UNITS_MAX) return conflict('the transaction would read too much');
+      results.push(result.value);
     }
     draft.finish();
-    return { type: 'done', applied: holds, value: answers };
+    return { type: 'done', applied: holds, value: results };
   }
 
   #holds({ key, is, value }: Compare): boolean {
@@ -51,7 +51,7 @@ export class Values implements Store {
   }
 }
 
-export function operate(store: Store, operation: Operation): Result {
+export function applyOperation(store: Store, operation: Operation): Result {
   switch (operation.type) {
     case 'get':
       return applied(store.read(operation.key));
@@ -92,17 +92,17 @@ function append(store: Store, key: string, tail: string): Result {
 }
 
 /** Buffers the writes of a transaction on top of the stored values. */
-class Draft implements Store {
-  readonly #below: Store;
+class TransactionBuffer implements Store {
+  readonly #base: Store;
   readonly #written = new Map<string, Value>();
 
   constructor(below: Store) {
-    this.#below = below;
+    this.#base = below;
   }
 
   read(key: string): Value {
     const written = this.#written.get(key);
-    return written === undefined ? this.#below.read(key) : written;
+    return written === undefined ? this.#base.read(key) : written;
   }
 
   write(key: string, value: Value): void {
@@ -110,6 +110,6 @@ class Draft implements Store {
   }
 
   finish(): void {
-    for (const [key, value] of this.#written) this.#below.write(key, value);
+    for (const [key, value] of this.#written) this.#base.write(key, value);
   }
 }

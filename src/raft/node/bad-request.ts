@@ -14,7 +14,7 @@ export class BadRequest extends Error {
 /** The supported HTTP methods. `HEAD` is allowed wherever `GET` is. */
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
-export function notForThisPath(method: string, taken: readonly Method[]): BadRequest {
-  const allow = taken.map((each) => (each === 'GET' ? 'GET, HEAD' : each)).join(', ');
+export function methodNotAllowed(method: string, allowed: readonly Method[]): BadRequest {
+  const allow = allowed.map((each) => (each === 'GET' ? 'GET, HEAD' : each)).join(', ');
   return new BadRequest(405, `method ${method} is not allowed for this path`, allow);
 }

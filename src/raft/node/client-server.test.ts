@@ -140,13 +140,13 @@ test('malformed bytes after a pending request close the connection without a mis
 });
 
 test('the idle timeout does not close a connection that waits for a response', async () => {
-  const asked = Promise.withResolvers<http.ServerResponse>();
-  const { url, clients } = await open({}, (_request, response) => asked.resolve(response));
+  const arrival = Promise.withResolvers<http.ServerResponse>();
+  const { url, clients } = await open({}, (_request, response) => arrival.resolve(response));
   clients.server.timeout = 20;
   const timedOut = Promise.withResolvers<unknown>();
   clients.server.on('connection', (socket) => socket.once('timeout', timedOut.resolve));
   const answered = fetch(url);
-  const response = await asked.promise;
+  const response = await arrival.promise;
   await timedOut.promise;
   await new Promise(setImmediate);
   response.end('{}');
@@ -154,13 +154,13 @@ test('the idle timeout does not close a connection that waits for a response', a
 });
 
 test('the idle timeout closes a connection whose client does not read the response', async () => {
-  const asked = Promise.withResolvers<http.ServerResponse>();
-  const { port, clients } = await open({}, (_request, response) => asked.resolve(response));
+  const arrival = Promise.withResolvers<http.ServerResponse>();
+  const { port, clients } = await open({}, (_request, response) => arrival.resolve(response));
   clients.server.timeout = 20;
   const socket = net.connect(port, '127.0.0.1').pause();
   socket.on('error', () => {});
   socket.write('GET / HTTP/1.1\r\nhost: x\r\n\r\n');
-  const response = await asked.promise;
+  const response = await arrival.promise;
   response.end(Buffer.alloc(64 * 2 ** 20));
   await once(response, 'close');
   expect(response.writableFinished).toBe(false);

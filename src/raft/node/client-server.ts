@@ -1,7 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type net from 'node:net';
-import { demandCertificate, type TlsIdentity } from './tls-identity.ts';
+import { mutualTlsOptions, type TlsIdentity } from './tls-identity.ts';
 import type { SharedToken } from './token.ts';
 
 /** Authentication and limits for client connections. */
@@ -35,7 +35,7 @@ const REQUEST_TIMEOUT_MS = 30_000;
 const KEEP_ALIVE_MS = 120_000;
 const HEAD_BYTES_MAX = 16 * 1024;
 /** The liveness probe needs no token, since it reveals nothing secret. */
-const OPEN_PATH = '/healthz';
+const UNAUTHENTICATED_PATH = '/healthz';
 
 /**
  * The HTTP server for clients, which enforces authentication, concurrency limits and timeouts. A
@@ -47,7 +47,7 @@ export class ClientServer {
   readonly #options: ClientServerOptions;
   #pending = 0;
   /** The pending responses of each connection. */
-  readonly #unanswered = new WeakMap<net.Socket, Set<http.ServerResponse>>();
+  readonly #pendingResponses = new WeakMap<net.Socket, Set<http.ServerResponse>>();
 
   constructor(options: ClientServerOptions, api: http.RequestListener) {
     this.#options = options;
@@ -67,13 +67,13 @@ export class ClientServer {
       options.tls === undefined
         ? http.createServer(limits, listener)
         : https.createServer(
-            { ...limits, ...demandCertificate(options.tls), handshakeTimeout: headersTimeout },
+            { ...limits, ...mutualTlsOptions(options.tls), handshakeTimeout: headersTimeout },
             listener,
           );
     // A client that does not read its responses is idle. One that waits for this node is not.
     this.server.timeout = KEEP_ALIVE_MS;
     this.server.on('timeout', (socket) => {
-      const waiting = [...(this.#unanswered.get(socket) ?? [])];
+      const waiting = [...(this.#pendingResponses.get(socket) ?? [])];
       if (!waiting.some((response) => !response.writableEnded)) socket.destroy();
     });
     this.server.maxConnections = options.maxClientConnections;
@@ -97,13 +97,13 @@ export class ClientServer {
     const { token, maxPendingRequests } = this.#options;
     const { socket } = request;
     this.#pending += 1;
-    const unanswered = this.#unanswered.get(socket) ?? new Set();
-    this.#unanswered.set(socket, unanswered.add(response));
+    const pendingResponses = this.#pendingResponses.get(socket) ?? new Set();
+    this.#pendingResponses.set(socket, pendingResponses.add(response));
     response.on('close', () => {
       this.#pending -= 1;
-      unanswered.delete(response);
+      pendingResponses.delete(response);
     });
-    if (token !== undefined && request.url !== OPEN_PATH) {
+    if (token !== undefined && request.url !== UNAUTHENTICATED_PATH) {
       if (!token.matchesHeader(request.headers.authorization)) {
         this.counts.unauthorized += 1;
         response.setHeader('www-authenticate', 'Bearer');
@@ -121,14 +121,14 @@ export class ClientServer {
     if (error.code === 'ECONNRESET') return void socket.destroy();
     this.counts.malformed += 1;
     // SAFETY: an error response would be mistaken for the response to the oldest pending request.
-    if (!socket.writable || (this.#unanswered.get(socket)?.size ?? 0) > 0)
+    if (!socket.writable || (this.#pendingResponses.get(socket)?.size ?? 0) > 0)
       return void socket.destroy();
     const body = JSON.stringify({
       error: `malformed HTTP request: ${error.message}`,
       definite: true,
     });
     socket.end(
-      `HTTP/1.1 ${statusOf(error)}\r\nconnection: close\r\ncontent-type: application/json\r\n` +
+      `HTTP/1.1 ${statusLineFor(error)}\r\nconnection: close\r\ncontent-type: application/json\r\n` +
         `content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
     );
   }
@@ -154,7 +154,7 @@ function hasBody({ headers }: http.IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 }
 
-function statusOf({ code }: NodeJS.ErrnoException): string {
+function statusLineFor({ code }: NodeJS.ErrnoException): string {
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return '408 Request Timeout';
   if (code === 'HPE_HEADER_OVERFLOW') return '431 Request Header Fields Too Large';
   return '400 Bad Request';

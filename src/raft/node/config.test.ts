@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { parseTunables, remarksOn, TUNABLES } from './config.ts';
+import { parseNodeSettings, settingWarnings, SETTING_DEFINITIONS } from './config.ts';
 
 test('the node defaults to 100 ms heartbeats, a 1–2 s election timeout and 64 entries per append', () => {
-  expect(parseTunables({})).toMatchObject({
+  expect(parseNodeSettings({})).toMatchObject({
     heartbeatIntervalNs: 100_000_000,
     electionTimeout: { minNs: 1_000_000_000, maxNs: 2_000_000_000 },
     maxEntriesPerAppend: 64,
@@ -13,16 +13,17 @@ test('the node defaults to 100 ms heartbeats, a 1–2 s election timeout and 64 
 });
 
 test('the default of every node setting is a valid value', () => {
-  for (const { fallback, parse, name } of TUNABLES) expect(parse(fallback), name).toBeDefined();
+  for (const { fallback, parse, name } of SETTING_DEFINITIONS)
+    expect(parse(fallback), name).toBeDefined();
 });
 
 test('given settings override the defaults', () => {
-  const tunables = parseTunables({
+  const parsed = parseNodeSettings({
     'raft.electionTimeout': '150..300ms',
     'raft.heartbeatInterval': '50ms',
     'raft.fsync': 'never',
   });
-  expect(tunables).toMatchObject({
+  expect(parsed).toMatchObject({
     heartbeatIntervalNs: 50_000_000,
     electionTimeout: { minNs: 150_000_000, maxNs: 300_000_000 },
     fsync: 'never',
@@ -31,7 +32,7 @@ test('given settings override the defaults', () => {
 
 test('raft.leaseDrift accepts percent and ppm', () => {
   const ppmOf = (drift: string): number =>
-    parseTunables({ 'raft.leaseDrift': drift }).leaseDriftPpm;
+    parseNodeSettings({ 'raft.leaseDrift': drift }).leaseDriftPpm;
   expect([ppmOf('500ppm'), ppmOf('1%'), ppmOf('0.05%'), ppmOf('0ppm')]).toEqual([500, 1e4, 500, 0]);
 });
 
@@ -46,29 +47,30 @@ test.each([
   [{ 'raft.leaseDrift': '0.01' }, 'GONG-E052'],
   [{ 'raft.readMode': 'lease', 'raft.checkQuorum': 'false' }, 'GONG-E066'],
 ])('the settings %o are rejected with %s', (settings, code) => {
-  expect(() => parseTunables(settings)).toThrow(UserError);
-  expect(() => parseTunables(settings)).toThrow(expect.objectContaining({ code }));
+  expect(() => parseNodeSettings(settings)).toThrow(UserError);
+  expect(() => parseNodeSettings(settings)).toThrow(expect.objectContaining({ code }));
 });
 
-const remarks = (settings: Readonly<Record<string, string>>) => remarksOn(parseTunables(settings));
+const warningsFor = (settings: Readonly<Record<string, string>>) =>
+  settingWarnings(parseNodeSettings(settings));
 
 test('the default settings cause no warning', () => {
-  expect(remarks({})).toEqual([]);
+  expect(warningsFor({})).toEqual([]);
 });
 
 test('a 150–300 ms election timeout causes a warning unless the heartbeat interval is shortened (Raft §9.3)', () => {
-  expect(remarks({ 'raft.electionTimeout': '150..300ms' })).toEqual([
+  expect(warningsFor({ 'raft.electionTimeout': '150..300ms' })).toEqual([
     'the minimum raft.electionTimeout (150 ms) is less than two heartbeat intervals (100 ms ' +
       'each): followers may depose a healthy leader',
   ]);
   expect(
-    remarks({ 'raft.electionTimeout': '150..300ms', 'raft.heartbeatInterval': '50ms' }),
+    warningsFor({ 'raft.electionTimeout': '150..300ms', 'raft.heartbeatInterval': '50ms' }),
   ).toEqual([]);
 });
 
 test.each([
   [{ 'raft.maxBodyBytes': '1KiB' }, /raft\.maxBodyBytes.*raft\.maxValueBytes/],
   [{ 'raft.batchDelay': '1s' }, /raft\.batchDelay.*raft\.requestTimeout/],
-])('the settings %o are accepted with a warning', (settings, remark) => {
-  expect(remarks(settings)).toEqual([expect.stringMatching(remark)]);
+])('the settings %o are accepted with a warning', (settings, warning) => {
+  expect(warningsFor(settings)).toEqual([expect.stringMatching(warning)]);
 });

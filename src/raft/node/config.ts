@@ -14,7 +14,7 @@ import {
 } from '../../lib/setting-forms.ts';
 
 /** The parsed settings of a node. Field names end with their unit. */
-export interface Tunables {
+export interface NodeSettings {
   readonly heartbeatIntervalNs: number;
   readonly electionTimeout: { readonly minNs: number; readonly maxNs: number };
   readonly maxEntriesPerAppend: number;
@@ -52,7 +52,7 @@ export const RUNTIME_FLAGS: readonly string[] = ['--max-semi-space-size=8'];
 
 const FSYNC_MODES = ['always', 'interval', 'never'] as const satisfies readonly FsyncMode[];
 
-interface Tunable<K extends keyof Tunables> extends Form<Tunables[K]> {
+interface SettingDefinition<K extends keyof NodeSettings> extends Form<NodeSettings[K]> {
   readonly name: string;
   readonly fallback: string;
   readonly meaning: string;
@@ -62,7 +62,7 @@ interface Tunable<K extends keyof Tunables> extends Form<Tunables[K]> {
 export const FOLLOWER_MODES = ['forward', 'redirect'] as const;
 export type FollowerMode = (typeof FOLLOWER_MODES)[number];
 
-const SETTINGS_BY_FIELD: { readonly [K in keyof Tunables]: Tunable<K> } = {
+const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition<K> } = {
   heartbeatIntervalNs: {
     name: 'raft.heartbeatInterval',
     fallback: '100ms',
@@ -232,37 +232,38 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof Tunables]: Tunable<K> } = {
 };
 
 /** The definition of each setting that `--set NAME=VALUE` accepts. */
-export const TUNABLES: readonly Tunable<keyof Tunables>[] = Object.values(SETTINGS_BY_FIELD);
+export const SETTING_DEFINITIONS: readonly SettingDefinition<keyof NodeSettings>[] =
+  Object.values(SETTINGS_BY_FIELD);
 
 /**
  * Parses settings given by name and fills in the defaults.
  *
  * @throws UserError (`usage`) for an unknown name, an invalid value or conflicting values
  */
-export function parseTunables(settings: Readonly<Record<string, string>>): Tunables {
+export function parseNodeSettings(settings: Readonly<Record<string, string>>): NodeSettings {
   for (const name of Object.keys(settings)) {
-    if (TUNABLES.some((tunable) => tunable.name === name)) continue;
+    if (SETTING_DEFINITIONS.some((definition) => definition.name === name)) continue;
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E051',
       what: `unknown setting ${name}`,
-      why: `the raft target has the settings ${TUNABLES.map((tunable) => tunable.name).join(', ')}`,
+      why: `the raft target has the settings ${SETTING_DEFINITIONS.map((definition) => definition.name).join(', ')}`,
       fix: 'correct the name after --set',
     });
   }
   const fields = Object.entries(SETTINGS_BY_FIELD).map(([field, row]) => [
     field,
-    value(settings, row),
+    parseSetting(settings, row),
   ]);
   // The type of `SETTINGS_BY_FIELD` guarantees a parser of the right type for every field.
-  const tunables = Object.fromEntries(fields) as Tunables;
-  checkTogether(tunables);
-  return tunables;
+  const parsedSettings = Object.fromEntries(fields) as NodeSettings;
+  rejectConflicts(parsedSettings);
+  return parsedSettings;
 }
 
 /** Rejects conflicting settings. Merely unwise ones get a warning from `settingWarnings`. */
-function checkTogether(tunables: Tunables): void {
-  if (tunables.readMode === 'lease' && !tunables.checkQuorum) {
+function rejectConflicts(parsedSettings: NodeSettings): void {
+  if (parsedSettings.readMode === 'lease' && !parsedSettings.checkQuorum) {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E066',
@@ -274,54 +275,54 @@ function checkTogether(tunables: Tunables): void {
 }
 
 /** Returns a warning for each combination of settings that is valid but probably unintended. */
-export function remarksOn(tunables: Tunables): readonly string[] {
-  const { electionTimeout, heartbeatIntervalNs, maxBodyBytes, maxValueBytes } = tunables;
-  const { batchDelayNs, requestTimeoutNs } = tunables;
-  const remarks: string[] = [];
+export function settingWarnings(parsedSettings: NodeSettings): readonly string[] {
+  const { electionTimeout, heartbeatIntervalNs, maxBodyBytes, maxValueBytes } = parsedSettings;
+  const { batchDelayNs, requestTimeoutNs } = parsedSettings;
+  const warnings: string[] = [];
   if (electionTimeout.minNs < 2 * heartbeatIntervalNs) {
     const [least, beat] = [electionTimeout.minNs, heartbeatIntervalNs].map(formatDuration);
-    remarks.push(
+    warnings.push(
       `the minimum raft.electionTimeout (${least}) is less than two heartbeat intervals ` +
         `(${beat} each): followers may depose a healthy leader`,
     );
   }
   if (maxBodyBytes < maxValueBytes) {
-    remarks.push(
+    warnings.push(
       `raft.maxBodyBytes (${maxBodyBytes}) is less than raft.maxValueBytes ` +
         `(${maxValueBytes}): the largest values will be rejected`,
     );
   }
   if (batchDelayNs >= requestTimeoutNs) {
-    remarks.push(
+    warnings.push(
       'raft.batchDelay is not shorter than raft.requestTimeout: writes may time out before ' +
         'they are appended',
     );
   }
-  return remarks;
+  return warnings;
 }
 
 /** Returns the effective string of every setting, by name. Throws like `parseNodeSettings`. */
 export function resolveSettings(
   settings: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
-  parseTunables(settings);
+  parseNodeSettings(settings);
   return Object.fromEntries(
-    TUNABLES.map(({ name, fallback }) => [name, settings[name] ?? fallback]),
+    SETTING_DEFINITIONS.map(({ name, fallback }) => [name, settings[name] ?? fallback]),
   );
 }
 
-function value(
+function parseSetting(
   settings: Readonly<Record<string, string>>,
-  tunable: Tunable<keyof Tunables>,
+  definition: SettingDefinition<keyof NodeSettings>,
 ): unknown {
-  const text = settings[tunable.name] ?? tunable.fallback;
-  const parsed = tunable.parse(text);
+  const text = settings[definition.name] ?? definition.fallback;
+  const parsed = definition.parse(text);
   if (parsed !== undefined) return parsed;
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E052',
-    what: `invalid setting ${tunable.name}=${text}`,
-    why: `expected ${tunable.form}; the setting is ${tunable.meaning}`,
-    fix: `for example --set ${tunable.name}=${tunable.fallback}`,
+    what: `invalid setting ${definition.name}=${text}`,
+    why: `expected ${definition.form}; the setting is ${definition.meaning}`,
+    fix: `for example --set ${definition.name}=${definition.fallback}`,
   });
 }

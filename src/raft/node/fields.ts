@@ -1,19 +1,19 @@
 import { BadRequest } from './bad-request.ts';
-import type { Tunables } from './config.ts';
+import type { NodeSettings } from './config.ts';
 import { EXPIRY_MS_MAX } from '../kv/limits.ts';
 import type { Value } from '../kv/value.ts';
 
 /** The size limits of the API, in bytes. */
-export type ApiLimits = Pick<Tunables, 'maxKeyBytes' | 'maxValueBytes' | 'maxBodyBytes'>;
+export type ApiLimits = Pick<NodeSettings, 'maxKeyBytes' | 'maxValueBytes' | 'maxBodyBytes'>;
 
 /** Returns a field of a parsed JSON body, or undefined if it is absent. */
-export function fieldOf(body: object, name: string): unknown {
+export function getField(body: object, name: string): unknown {
   // Inherited properties such as `constructor` must not count as fields.
   return Object.hasOwn(body, name) ? (body as Record<string, unknown>)[name] : undefined;
 }
 
 export function parseValue(body: object, name: string, { maxValueBytes }: ApiLimits): Value {
-  const value = fieldOf(body, name);
+  const value = getField(body, name);
   if (value === null) return null;
   // A lone surrogate cannot be encoded as UTF-8, so it would not round-trip.
   if (typeof value !== 'string' || !value.isWellFormed()) {
@@ -25,7 +25,7 @@ export function parseValue(body: object, name: string, { maxValueBytes }: ApiLim
   return value;
 }
 
-export function parseText(body: object, name: string, limits: ApiLimits): string {
+export function parseString(body: object, name: string, limits: ApiLimits): string {
   const value = parseValue(body, name, limits);
   if (value === null) throw new BadRequest(400, `${name} must be a string`);
   return value;
@@ -42,7 +42,7 @@ export function parseKey(encoded: string, limits: ApiLimits): string {
 }
 
 export function parseKeyField(body: object, name: string, limits: ApiLimits): string {
-  const key = fieldOf(body, name);
+  const key = getField(body, name);
   if (typeof key !== 'string' || key === '' || !key.isWellFormed()) {
     throw new BadRequest(400, `${name} must be a non-empty string`);
   }
@@ -62,7 +62,7 @@ export function parseInteger(
   name: string,
   [min, max]: readonly [number, number],
 ): number {
-  const value = fieldOf(body, name);
+  const value = getField(body, name);
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max) {
     // Adding 0 turns the -0 that JSON allows into 0.
     return value + 0;

@@ -33,7 +33,7 @@ export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
 /** Splits a byte stream into frames. */
 export class FrameReader {
   /** The chunks of an incomplete frame, which are concatenated only once it is complete. */
-  #pieces: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   #size = 0;
   /** The number of buffered bytes needed before parsing can make progress. */
   #needed = HEADER_BYTES;
@@ -45,7 +45,7 @@ export class FrameReader {
   }
 
   /** Changes the size limit from the next frame on. */
-  allow(bytesMax: number): void {
+  setLimit(bytesMax: number): void {
     this.#bytesMax = bytesMax;
   }
 
@@ -56,14 +56,14 @@ export class FrameReader {
    * @throws DecodeError if the stream is invalid, after which the reader is unusable
    */
   *push(chunk: Uint8Array): Generator<Frame, void, void> {
-    this.#pieces.push(chunk);
+    this.#chunks.push(chunk);
     this.#size += chunk.length;
     if (this.#size < this.#needed) {
       // Copy the chunk, since it may be a view that retains a larger buffer.
-      this.#pieces[this.#pieces.length - 1] = new Uint8Array(chunk);
+      this.#chunks[this.#chunks.length - 1] = new Uint8Array(chunk);
       return;
     }
-    const bytes = this.#pieces.length === 1 ? chunk : Buffer.concat(this.#pieces);
+    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks);
     let at = 0;
     this.#needed = HEADER_BYTES;
     while (bytes.length - at >= HEADER_BYTES) {
@@ -77,7 +77,7 @@ export class FrameReader {
       yield frame;
     }
     const rest = new Uint8Array(bytes.subarray(at));
-    this.#pieces = rest.length === 0 ? [] : [rest];
+    this.#chunks = rest.length === 0 ? [] : [rest];
     this.#size = rest.length;
   }
 

@@ -5,14 +5,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestDrivers } from '../driver/testing/drivers.ts';
 import { nodeId } from '../core/types.ts';
 import { EXPIRY_MS_MAX, TXN_LENGTH_MAX } from '../kv/limits.ts';
-import type { Answer, Request } from '../driver/requests.ts';
+import type { StoreResponse, Request } from '../driver/requests.ts';
 import { ClientServer } from './client-server.ts';
-import { parseTunables } from './config.ts';
+import { parseNodeSettings } from './config.ts';
 import { makeApi, type Store } from './http.ts';
 
-const tunables = parseTunables({});
-const { maxKeyBytes, maxValueBytes } = tunables;
-let answer: Answer = { type: 'refused', error: 'not yet' };
+const settings = parseNodeSettings({});
+const { maxKeyBytes, maxValueBytes } = settings;
+let answer: StoreResponse = { type: 'refused', error: 'not yet' };
 let submitted: Request[] = [];
 let server: http.Server;
 let url = '';
@@ -38,14 +38,14 @@ beforeAll(async () => {
   };
   const api = makeApi(driver, {
     readMode: 'linearizable',
-    limits: tunables,
+    limits: settings,
     sessionExpiryMs: 60_000,
     status: () => status,
     config: () => ({ settings: {} }),
     metrics: async () => ({ type: 'text/plain', text: 'gong_raft_term 1\n' }),
     clientUrlOf: (node) => CLIENT_URLS.get(node),
   });
-  ({ server } = new ClientServer(tunables, api));
+  ({ server } = new ClientServer(settings, api));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
@@ -56,7 +56,7 @@ afterAll(() => {
   server.close();
 });
 
-async function ask(method: string, path: string, body?: string, session?: string) {
+async function send(method: string, path: string, body?: string, session?: string) {
   submitted = [];
   const response = await fetch(`${url}${path}`, {
     method,
@@ -76,31 +76,31 @@ test('each key-value and transfer endpoint submits one request to the driver', a
     appliedIndex: 9,
   };
   const ok = { value: 'v', applied: true, servedBy: 'n2', term: 3, appliedIndex: 9 };
-  expect(await ask('GET', '/kv/a%20b')).toEqual({ status: 200, body: ok });
+  expect(await send('GET', '/kv/a%20b')).toEqual({ status: 200, body: ok });
   expect(submitted).toEqual([{ type: 'read', key: 'a b', consistency: 'linearizable' }]);
-  await ask('GET', '/kv/a?consistency=stale');
+  await send('GET', '/kv/a?consistency=stale');
   expect(submitted).toMatchObject([{ consistency: 'stale' }]);
-  await ask('GET', '/kv/a?consistency=lease');
+  await send('GET', '/kv/a?consistency=lease');
   expect(submitted).toMatchObject([{ consistency: 'lease' }]);
-  await ask('POST', '/cluster/transfer', '{"to":"n2"}');
+  await send('POST', '/cluster/transfer', '{"to":"n2"}');
   expect(submitted).toEqual([{ type: 'transfer', to: 'n2' }]);
-  await ask('POST', '/cluster/transfer', '{}');
+  await send('POST', '/cluster/transfer', '{}');
   expect(submitted).toEqual([{ type: 'transfer', to: undefined }]);
-  expect(await ask('POST', '/cluster/transfer', '{"to":7}')).toMatchObject({ status: 400 });
-  expect(await ask('GET', '/cluster/transfer')).toMatchObject({ status: 405 });
-  await ask('PUT', '/kv/a', '{"value":"x"}');
+  expect(await send('POST', '/cluster/transfer', '{"to":7}')).toMatchObject({ status: 400 });
+  expect(await send('GET', '/cluster/transfer')).toMatchObject({ status: 405 });
+  await send('PUT', '/kv/a', '{"value":"x"}');
   expect(submitted).toMatchObject([{ command: { type: 'put', key: 'a', value: 'x' } }]);
-  await ask('DELETE', '/kv/a');
+  await send('DELETE', '/kv/a');
   expect(submitted).toMatchObject([{ command: { type: 'delete', key: 'a' } }]);
-  await ask('POST', '/kv/a/cas', '{"from":null,"to":"y"}');
+  await send('POST', '/kv/a/cas', '{"from":null,"to":"y"}');
   expect(submitted).toMatchObject([{ command: { type: 'cas', from: null, to: 'y' } }]);
 });
 
 test('/cluster/members reads and changes the cluster membership', async () => {
-  expect(await ask('GET', '/cluster/members')).toMatchObject({ body: { voters: ['n1'] } });
-  const changed = await ask('POST', '/cluster/members', '{"voters":["n1","n2"]}');
+  expect(await send('GET', '/cluster/members')).toMatchObject({ body: { voters: ['n1'] } });
+  const changed = await send('POST', '/cluster/members', '{"voters":["n1","n2"]}');
   expect(changed).toEqual({ status: 200, body: { voters: ['n1', 'n2'], index: 2 } });
-  const refused = await ask('POST', '/cluster/members', '{"voters":[]}');
+  const refused = await send('POST', '/cluster/members', '{"voters":[]}');
   expect(refused).toMatchObject({ status: 400, body: { definite: true } });
 });
 
@@ -151,47 +151,47 @@ test.each<[string, string, string | undefined, object]>([
   ['POST', '/sessions/12', undefined, { type: 'keep-session', id: 12 }],
   ['DELETE', '/sessions/12', undefined, { type: 'close-session', id: 12 }],
 ])('%s %s with the body %s submits the matching command', async (method, path, body, command) => {
-  await ask(method, path, body);
+  await send(method, path, body);
   expect(submitted).toEqual([{ type: 'command', command }]);
 });
 
 test('GET on a set, a queue or a lock submits a read with the requested consistency', async () => {
   for (const of of ['set', 'queue', 'lock']) {
-    await ask('GET', `/${of}/a?consistency=stale`);
+    await send('GET', `/${of}/a?consistency=stale`);
     expect(submitted).toEqual([{ type: 'read', of, key: 'a', consistency: 'stale' }]);
   }
 });
 
 test('the gong-session header carries the session id, sequence number and acknowledgement', async () => {
-  await ask('PUT', '/kv/a', '{"value":"x"}', '7/3');
+  await send('PUT', '/kv/a', '{"value":"x"}', '7/3');
   expect(submitted).toMatchObject([{ session: { id: 7, sequence: 3, acknowledged: 0 } }]);
-  await ask('POST', '/queue/a/dequeue', undefined, '7/4/2');
+  await send('POST', '/queue/a/dequeue', undefined, '7/4/2');
   expect(submitted).toMatchObject([{ session: { id: 7, sequence: 4, acknowledged: 2 } }]);
   for (const wrong of ['7', '7/', '/3', '7/3/2/1', 'a/b', '-7/3', '7/3/4', '7/9999999999999999']) {
-    expect(await ask('DELETE', '/kv/a', undefined, wrong), wrong).toMatchObject({ status: 400 });
+    expect(await send('DELETE', '/kv/a', undefined, wrong), wrong).toMatchObject({ status: 400 });
     expect(submitted).toEqual([]);
   }
 });
 
 test('a conflict gets status 409 and an expired session gets status 410', async () => {
   answer = { type: 'refused', error: 'the value is no integer', reason: 'conflict' };
-  const refused = await ask('POST', '/kv/a/incr', '{}');
+  const refused = await send('POST', '/kv/a/incr', '{}');
   expect(refused).toEqual({
     status: 409,
     body: { error: 'the value is no integer', definite: true },
   });
   answer = { type: 'refused', error: 'the session is over', reason: 'session' };
-  expect((await ask('DELETE', '/kv/a', undefined, '7/3')).status).toBe(410);
+  expect((await send('DELETE', '/kv/a', undefined, '7/3')).status).toBe(410);
 });
 
 test('an error response is definite for a rejection and not definite for an unknown outcome', async () => {
   answer = { type: 'refused', error: 'no leader' };
-  expect(await ask('GET', '/kv/a')).toEqual({
+  expect(await send('GET', '/kv/a')).toEqual({
     status: 503,
     body: { error: 'no leader', definite: true },
   });
   answer = { type: 'unknown', error: 'time' };
-  expect(await ask('DELETE', '/kv/a')).toMatchObject({ status: 503, body: { definite: false } });
+  expect(await send('DELETE', '/kv/a')).toMatchObject({ status: 503, body: { definite: false } });
 });
 
 const long = 'x'.repeat(maxValueBytes + 1);
@@ -246,7 +246,7 @@ test.each([
 ])(
   'the invalid request %s %s gets a definite error and does not reach the driver (%#)',
   async (method, path, body, status) => {
-    const result = await ask(method, path, body);
+    const result = await send(method, path, body);
     expect(result).toMatchObject({ status, body: { definite: true } });
     expect(submitted).toEqual([]);
   },
@@ -274,8 +274,8 @@ test('a client that disconnects in the middle of a body does not affect the node
   await once(socket, 'connect');
   socket.destroy();
   await once(socket, 'close');
-  expect(await ask('GET', '/status')).toMatchObject({ status: 200, body: { id: 'n1' } });
-  expect((await ask('GET', '/healthz')).status).toBe(200);
+  expect(await send('GET', '/status')).toMatchObject({ status: 200, body: { id: 'n1' } });
+  expect((await send('GET', '/healthz')).status).toBe(200);
   expect(submitted).toEqual([]);
 });
 
@@ -361,18 +361,18 @@ test('a body that is not valid UTF-8 is rejected', async () => {
 });
 
 test('/config and /metrics respond to GET, and /config rejects POST', async () => {
-  expect((await ask('GET', '/config')).body).toEqual({ settings: {} });
+  expect((await send('GET', '/config')).body).toEqual({ settings: {} });
   const metrics = await fetch(`${url}/metrics`);
   expect(metrics.headers.get('content-type')).toBe('text/plain');
   expect(await metrics.text()).toBe('gong_raft_term 1\n');
-  expect(await ask('POST', '/config', '{}')).toMatchObject({
+  expect(await send('POST', '/config', '{}')).toMatchObject({
     status: 405,
     body: { definite: true },
   });
 });
 
 /** Sends a PUT whose body has chunked transfer encoding. */
-async function askInPieces(pieces: readonly string[]): Promise<string> {
+async function putChunked(chunks: readonly string[]): Promise<string> {
   submitted = [];
   const socket = net.connect(Number(new URL(url).port), '127.0.0.1');
   let response = '';
@@ -383,8 +383,8 @@ async function askInPieces(pieces: readonly string[]): Promise<string> {
   socket.write(
     'PUT /kv/a HTTP/1.1\r\nhost: x\r\nconnection: close\r\ntransfer-encoding: chunked\r\n\r\n',
   );
-  for (const piece of pieces) {
-    socket.write(`${Buffer.byteLength(piece).toString(16)}\r\n${piece}\r\n`);
+  for (const part of chunks) {
+    socket.write(`${Buffer.byteLength(part).toString(16)}\r\n${part}\r\n`);
     await new Promise((resolve) => setImmediate(resolve));
   }
   socket.write('0\r\n\r\n');
@@ -407,15 +407,15 @@ test.each(['', 'content-length: 0\r\n'])(
 
 test('a chunked request body is reassembled', async () => {
   answer = { type: 'refused', error: 'not now' };
-  await askInPieces(['{"va', 'lue":"', 'ä', 'b"}']);
+  await putChunked(['{"va', 'lue":"', 'ä', 'b"}']);
   expect(submitted).toMatchObject([{ command: { type: 'put', key: 'a', value: 'äb' } }]);
 });
 
 test('a chunked body over the size limit is rejected and does not reach the driver', async () => {
-  const piece = 'x'.repeat(1024 * 1024);
-  const response = await askInPieces(['{"value":"', piece, piece, piece, piece, piece, '"}']);
+  const part = 'x'.repeat(1024 * 1024);
+  const response = await putChunked(['{"value":"', part, part, part, part, part, '"}']);
   // The connection is reset while the client is still sending, which may drop the response.
   expect(response).toMatch(/^(HTTP\/1.1 413 [^]*"definite":true[^]*)?$/);
   expect(submitted).toEqual([]);
-  expect((await ask('GET', '/healthz')).status).toBe(200);
+  expect((await send('GET', '/healthz')).status).toBe(200);
 });

@@ -3,12 +3,12 @@ import { assertNever } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { Answer, Consistency } from '../driver/requests.ts';
+import type { StoreResponse, Consistency } from '../driver/requests.ts';
 import type { RefusalReason } from '../kv/result.ts';
-import { BadRequest, notForThisPath } from './bad-request.ts';
+import { BadRequest, methodNotAllowed } from './bad-request.ts';
 import type { ApiLimits } from './fields.ts';
-import { JsonBodies } from './json-body.ts';
-import { answerOfCluster, type ClusterControl } from './routes/cluster.ts';
+import { JsonBodyReader } from './json-body.ts';
+import { serveClusterMembers, type ClusterControl } from './routes/cluster.ts';
 import { ROUTES, type RouteOptions } from './routes/index.ts';
 
 export type { ApiLimits } from './fields.ts';
@@ -36,13 +36,13 @@ export interface ApiOptions {
  */
 export function makeApi(store: Store, options: ApiOptions): http.RequestListener {
   const { readMode, limits, sessionExpiryMs } = options;
-  const bodies = new JsonBodies(limits.maxBodyBytes);
+  const bodies = new JsonBodyReader(limits.maxBodyBytes);
   const api = { store, options, bodies, routing: { readMode, limits, sessionExpiryMs } };
   return (request, response) => {
     try {
-      answer(api, request, response);
+      handleRequest(api, request, response);
     } catch (error) {
-      refuse(request, response, error);
+      replyWithError(request, response, error);
     }
   };
 }
@@ -51,11 +51,11 @@ interface Api {
   readonly store: Store;
   readonly options: ApiOptions;
   readonly routing: RouteOptions;
-  readonly bodies: JsonBodies;
+  readonly bodies: JsonBodyReader;
 }
 
 /** @throws BadRequest if the request is invalid before its body is read */
-function answer(
+function handleRequest(
   { store, options, routing, bodies }: Api,
   request: http.IncomingMessage,
   response: http.ServerResponse,
@@ -64,14 +64,14 @@ function answer(
   const { name, rest, query } = target;
   // Node.js omits the body of a response to HEAD.
   const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'the method');
-  const refused = (error: unknown): void => refuse(request, response, error);
-  if (PAGES.has(name)) {
-    answerOfNode(options, target, method, response).catch(refused);
+  const refused = (error: unknown): void => replyWithError(request, response, error);
+  if (NODE_INFO_PATHS.has(name)) {
+    serveNodeInfo(options, target, method, response).catch(refused);
     return;
   }
   // A leadership transfer is an ordinary request, which followers forward.
   if (name === 'cluster' && rest !== 'transfer') {
-    answerOfCluster({ control: store, bodies, request, method, rest }).then(
+    serveClusterMembers({ control: store, bodies, request, method, rest }).then(
       ({ status, body }) => reply(response, status, body),
       refused,
     );
@@ -82,12 +82,12 @@ function answer(
     const names = [...ROUTES.keys(), 'cluster', 'status', 'config', 'metrics', 'healthz'];
     throw new BadRequest(404, `unknown path; it must start with one of /${names.join(', /')}`);
   }
-  const done = (result: Answer): void => replyWith(options, target, response, result);
-  const asked = route({ options: routing, request, method, rest, query });
-  if (typeof asked !== 'function') return store.submit(asked, done);
+  const done = (result: StoreResponse): void => replyWith(options, target, response, result);
+  const routed = route({ options: routing, request, method, rest, query });
+  if (typeof routed !== 'function') return store.submit(routed, done);
   const submit = (body: object): void => {
     try {
-      store.submit(asked(body), done);
+      store.submit(routed(body), done);
     } catch (error) {
       refused(error);
     }
@@ -95,7 +95,7 @@ function answer(
   bodies.read(request, submit, refused);
 }
 
-function refuse(
+function replyWithError(
   request: http.IncomingMessage,
   response: http.ServerResponse,
   error: unknown,
@@ -110,14 +110,14 @@ function refuse(
 }
 
 /** Serves `/status`, `/healthz`, `/config` and `/metrics`. */
-async function answerOfNode(
+async function serveNodeInfo(
   options: ApiOptions,
   { name, rest }: Target,
   method: string,
   response: http.ServerResponse,
 ): Promise<void> {
   if (rest !== '') throw new BadRequest(404, `unknown path; expected /${name}`);
-  if (method !== 'GET') throw notForThisPath(method, ['GET']);
+  if (method !== 'GET') throw methodNotAllowed(method, ['GET']);
   if (name === 'status') reply(response, 200, options.status());
   else if (name === 'healthz') reply(response, 200, { ok: true });
   else if (name === 'config') reply(response, 200, options.config());
@@ -128,13 +128,13 @@ async function answerOfNode(
   }
 }
 
-const PAGES: ReadonlySet<string> = new Set(['status', 'healthz', 'config', 'metrics']);
+const NODE_INFO_PATHS: ReadonlySet<string> = new Set(['status', 'healthz', 'config', 'metrics']);
 
 function replyWith(
   options: ApiOptions,
   { path, query }: Target,
   response: http.ServerResponse,
-  result: Answer,
+  result: StoreResponse,
 ): void {
   if (result.type === 'ok') {
     const { value, applied, servedBy, term, appliedIndex } = result;
@@ -144,23 +144,23 @@ function replyWith(
   const { leader, reason } =
     result.type === 'refused' ? result : { leader: undefined, reason: undefined };
   if (leader === undefined) {
-    return reply(response, statusOf(reason), { error: result.error, definite });
+    return reply(response, rejectionStatus(reason), { error: result.error, definite });
   }
   const body = { error: result.error, definite, leader };
   const at = options.clientUrlOf(leader);
   // Without a usable URL the client has to find the leader itself.
-  if (at === undefined || isEverywhere(at)) return reply(response, 503, body);
+  if (at === undefined || hasWildcardHost(at)) return reply(response, 503, body);
   response.setHeader('location', at + path + query);
   reply(response, 307, body);
 }
 
 /** Whether the URL has a wildcard host, which a client would resolve to its own machine. */
-function isEverywhere(url: string): boolean {
+function hasWildcardHost(url: string): boolean {
   return /^(0\.0\.0\.0|\[::\])$/.test(URL.parse(url)?.hostname ?? '');
 }
 
 /** A state machine rejection (4xx) is final, while a 503 can be retried on another node. */
-function statusOf(reason: RefusalReason | undefined): number {
+function rejectionStatus(reason: RefusalReason | undefined): number {
   switch (reason) {
     case undefined:
       return 503;
@@ -193,13 +193,13 @@ interface Target {
 
 function parseTarget(target: string): Target {
   // `new URL` costs as much as the rest of a small request, so simple paths bypass it.
-  if (!isPlain(target)) return parseUrl(target);
+  if (!isSimpleTarget(target)) return parseUrl(target);
   const mark = target.indexOf('?');
   return mark < 0 ? split(target, '') : split(target.slice(0, mark), target.slice(mark));
 }
 
 /** Whether URL parsing would leave the path and query unchanged. */
-function isPlain(target: string): boolean {
+function isSimpleTarget(target: string): boolean {
   return /^\/(?!\/)[\w\-~%/?=&]*$/.test(target);
 }
 

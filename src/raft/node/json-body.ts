@@ -7,7 +7,7 @@ const BODIES_BYTES_MAX = 256 * 1024 * 1024;
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Reads JSON request bodies, with a size limit per body and one for all bodies together. */
-export class JsonBodies {
+export class JsonBodyReader {
   readonly #bytesMax: number;
   /** The total size of the bodies being read. */
   #bytes = 0;
@@ -34,7 +34,7 @@ export class JsonBodies {
       return refuse(new BadRequest(413, `the body is larger than ${bytesMax} bytes`));
     }
     // Most bodies arrive in one chunk, which is then not copied.
-    let whole: Buffer | undefined;
+    let firstChunk: Buffer | undefined;
     let more: Buffer[] | undefined;
     let size = 0;
     let isOver = false;
@@ -56,14 +56,14 @@ export class JsonBodies {
             : new BadRequest(503, 'too much request data is being received'),
         );
       }
-      if (whole === undefined) whole = chunk;
+      if (firstChunk === undefined) firstChunk = chunk;
       else (more ??= []).push(chunk);
     });
     request.on('end', () => {
       if (isOver) return;
       isOver = true;
       this.#bytes -= size;
-      const first = whole ?? Buffer.alloc(0);
+      const first = firstChunk ?? Buffer.alloc(0);
       const body = parseObject(more === undefined ? first : Buffer.concat([first, ...more]));
       if (body instanceof BadRequest) refuse(body);
       else done(body);

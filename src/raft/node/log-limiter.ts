@@ -7,7 +7,7 @@ export class LogLimiter {
   readonly #now: () => number;
   #windowEndMs = -Infinity;
   #lines = 0;
-  #left = 0;
+  #suppressed = 0;
 
   /** @param now - monotonic milliseconds */
   constructor(log: (line: string) => void, now: () => number = () => performance.now()) {
@@ -18,13 +18,13 @@ export class LogLimiter {
   line(text: string): void {
     const now = this.#now();
     if (now >= this.#windowEndMs) {
-      if (this.#left > 0) this.#log(`${this.#left} similar messages were suppressed`);
+      if (this.#suppressed > 0) this.#log(`${this.#suppressed} similar messages were suppressed`);
       this.#windowEndMs = now + WINDOW_MS;
       this.#lines = 0;
-      this.#left = 0;
+      this.#suppressed = 0;
     }
     if (this.#lines < LINES_MAX) this.#log(text);
-    else this.#left += 1;
+    else this.#suppressed += 1;
     this.#lines += 1;
   }
 }

@@ -1,8 +1,8 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { table, replaceBlock } from '../../dev/testing/markdown.ts';
-import { TUNABLES } from './config.ts';
+import { formatMarkdownTable, replaceBlock } from '../../dev/testing/markdown.ts';
+import { SETTING_DEFINITIONS } from './config.ts';
 import { NodeMetrics } from './metrics.ts';
 import { ROUTES } from './routes/index.ts';
 
@@ -11,9 +11,9 @@ const NODE_PAGE = path.join(DOCS, 'raft/node.md');
 const API = fs.readFileSync(path.join(DOCS, 'raft/api.md'), 'utf8');
 
 test('the settings table in docs/raft/node.md matches the node (vitest -u updates it)', async () => {
-  const settings = table([
+  const settings = formatMarkdownTable([
     ['setting', 'default', 'takes', 'meaning'],
-    ...TUNABLES.map(({ name, fallback, form, meaning }) => [
+    ...SETTING_DEFINITIONS.map(({ name, fallback, form, meaning }) => [
       `\`${name}\``,
       `\`${fallback}\``,
       form,
@@ -26,9 +26,9 @@ test('the settings table in docs/raft/node.md matches the node (vitest -u update
 
 test('docs/raft/api.md documents every API route', () => {
   const rows = API.split('\n').filter((line) => /^\| `(GET|POST|PUT|DELETE) /.test(line));
-  const told = rows.join('\n');
+  const routeRows = rows.join('\n');
   for (const name of [...ROUTES.keys(), 'cluster/members', 'status', 'config', 'metrics']) {
-    expect(told).toContain(` /${name}`);
+    expect(routeRows).toContain(` /${name}`);
   }
 });
 

@@ -58,13 +58,13 @@ test('the metrics of a leader report its term, role, log, elections, writes, rea
   const { drivers, scrape } = await clusterWithMetrics();
   const leader = await drivers.elect();
   for (let i = 0; i < 5; i++) {
-    await drivers.ask(leader, {
+    await drivers.request(leader, {
       type: 'command',
       command: { type: 'put', key: 'k', value: String(i) },
     });
   }
-  await drivers.ask(leader, { type: 'read', key: 'k', consistency: 'linearizable' });
-  await drivers.ask(leader, { type: 'read', key: 'k', consistency: 'stale' });
+  await drivers.request(leader, { type: 'read', key: 'k', consistency: 'linearizable' });
+  await drivers.request(leader, { type: 'read', key: 'k', consistency: 'stale' });
   const status = drivers.driver(leader).status();
   const samples = await scrape(leader);
   expect(Object.fromEntries(samples)).toMatchObject({
@@ -118,7 +118,7 @@ test('the fsync histogram counts successful syncs, and a failed sync still rejec
   const metrics = new NodeMetrics();
   const drivers = new TestDrivers(1);
   const disk = defined([...drivers.disks.values()][0], 'the node must have a disk');
-  const timed = metrics.timed({
+  const timed = metrics.instrumentDisk({
     list: () => disk.list(),
     read: (name) => disk.read(name),
     readAt: (name, offset, length) => disk.readAt(name, offset, length),

@@ -88,7 +88,7 @@ export class NodeMetrics {
   };
 
   /** Wraps a disk so that each sync is timed. */
-  timed(disk: Disk): Disk {
+  instrumentDisk(disk: Disk): Disk {
     return {
       ...disk,
       sync: (name) => {
@@ -101,9 +101,9 @@ export class NodeMetrics {
 
   /** Registers the metrics that are read at scrape time. Call it once. */
   read(sources: MetricSources): void {
-    this.#readLog(sources);
-    this.#readQueues(sources);
-    this.#readRequests(sources);
+    this.#registerLogMetrics(sources);
+    this.#registerQueueMetrics(sources);
+    this.#registerRequestMetrics(sources);
   }
 
   /** The names of the `gong_` metrics. */
@@ -163,7 +163,7 @@ export class NodeMetrics {
     }
   }
 
-  #readLog({ status }: MetricSources): void {
+  #registerLogMetrics({ status }: MetricSources): void {
     this.#gauge('term', 'the current term', () => status().term);
     this.#gauge(
       'commit_index',
@@ -197,10 +197,10 @@ export class NodeMetrics {
     );
     this.#counter('wal_batches_total', 'the number of WAL writes', () => status().walBatches);
     this.#gauge('wal_segments', 'the number of WAL segment files', () => status().walSegments);
-    this.#readSnapshots(status);
+    this.#registerSnapshotMetrics(status);
   }
 
-  #readSnapshots(status: MetricSources['status']): void {
+  #registerSnapshotMetrics(status: MetricSources['status']): void {
     this.#gauge('snapshot_index', 'the last log index of the newest snapshot', () => {
       return status().snapshot.lastIndex;
     });
@@ -218,7 +218,7 @@ export class NodeMetrics {
     });
   }
 
-  #readQueues({ status, peers, clients }: MetricSources): void {
+  #registerQueueMetrics({ status, peers, clients }: MetricSources): void {
     this.#gauges('queue_length', 'the length of each internal queue', 'queue', () => {
       const { queues, pending } = status();
       return { ...queues, requests: pending, http: clients.pending };
@@ -237,7 +237,7 @@ export class NodeMetrics {
     );
   }
 
-  #readRequests({ status, clients }: MetricSources): void {
+  #registerRequestMetrics({ status, clients }: MetricSources): void {
     this.#counters(
       'requests_total',
       'client requests by outcome',

@@ -3,13 +3,13 @@ import { makeNodeClock } from './node-clock.ts';
 
 /** Returns fake machine clocks, since a test cannot suspend the real machine. */
 function machine() {
-  let [monotonic, wall, boot, looks] = [5_000, 1_700_000_000_000, 90_000, 0];
+  let [monotonic, wall, boot, uptimeReads] = [5_000, 1_700_000_000_000, 90_000, 0];
   return {
     clocks: {
       monotonicMs: () => monotonic,
       wallMs: () => wall,
       sinceBootMs: () => {
-        looks += 1;
+        uptimeReads += 1;
         return boot;
       },
     },
@@ -22,7 +22,7 @@ function machine() {
     isSet: (ms: number): void => {
       wall += ms;
     },
-    looks: () => looks,
+    looks: () => uptimeReads,
   };
 }
 
@@ -40,7 +40,7 @@ test('the node clock includes the time in which the machine was suspended', () =
 });
 
 test('setting the wall clock forward or back does not affect the node clock', () => {
-  const { clocks, runs, isSet, looks } = machine();
+  const { clocks, runs, isSet, looks: uptimeReads } = machine();
   const now = makeNodeClock(clocks);
   const start = now();
   for (const ms of [3_600_000, -7_200_000, 500]) {
@@ -48,10 +48,10 @@ test('setting the wall clock forward or back does not affect the node clock', ()
     runs(1);
   }
   expect(now() - start).toBe(3e6);
-  const looked = looks();
+  const readsBefore = uptimeReads();
   runs(1_000);
   expect(now() - start).toBe(1_003e6);
-  expect(looks(), 'the uptime is read only after a wall clock jump').toBe(looked);
+  expect(uptimeReads(), 'the uptime is read only after a wall clock jump').toBe(readsBefore);
 });
 
 test('the node clock advances on the real machine', async () => {

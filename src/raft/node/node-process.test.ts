@@ -98,8 +98,8 @@ test('a cluster with a token authenticates clients, redirects to the leader and 
   expect(metrics).toMatch(/^gong_raft_append_seconds_count [1-9]/m);
   expect(metrics).toMatch(/^gong_raft_fsync_seconds_count [1-9]/m);
   expect(metrics).toMatch(/^process_resident_memory_bytes [1-9]/m);
-  const said = [...nodes.nodes.values()].map((node) => node.output()).join('');
-  expect(said + JSON.stringify(config) + metrics).not.toContain(TOKEN);
+  const output = [...nodes.nodes.values()].map((node) => node.output()).join('');
+  expect(output + JSON.stringify(config) + metrics).not.toContain(TOKEN);
 });
 
 test('a cluster with certificates elects a leader over TLS and serves only clients with a valid certificate', async () => {
@@ -110,7 +110,7 @@ test('a cluster with certificates elects a leader over TLS and serves only clien
   ]);
   onTestFinished(() => nodes[Symbol.asyncDispose]());
   const { clientPort } = defined(nodes.nodes.get('n1'), 'the node must have started');
-  const ask = (options: https.RequestOptions): Promise<number | string> =>
+  const send = (options: https.RequestOptions): Promise<number | string> =>
     new Promise((resolve) => {
       const request = https.request(
         { host: '127.0.0.1', port: clientPort, agent: false, ...options },
@@ -123,14 +123,14 @@ test('a cluster with certificates elects a leader over TLS and serves only clien
       request.end(options.method === 'PUT' ? '{"value":"v"}' : undefined);
     });
   const client = identity('client');
-  let status = await ask({ method: 'PUT', path: '/kv/k', ...client });
-  for (; status === 503; status = await ask({ method: 'PUT', path: '/kv/k', ...client })) {
+  let status = await send({ method: 'PUT', path: '/kv/k', ...client });
+  for (; status === 503; status = await send({ method: 'PUT', path: '/kv/k', ...client })) {
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   expect(status).toBe(200);
-  expect(await ask({ path: '/healthz', ca: client.ca })).not.toBe(200);
+  expect(await send({ path: '/healthz', ca: client.ca })).not.toBe(200);
   const foreign = { ...identity('foreign-n2'), ca: client.ca };
-  expect(await ask({ path: '/kv/k', ...foreign })).not.toBe(200);
+  expect(await send({ path: '/kv/k', ...foreign })).not.toBe(200);
 });
 
 test.each([

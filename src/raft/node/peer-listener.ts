@@ -5,7 +5,7 @@ import { errorMessage } from '../../lib/text.ts';
 import type { NodeId } from '../core/types.ts';
 import { decodeHandshake, FRAME_BYTES_MAX, FrameReader, HANDSHAKE_BYTES_MAX } from './frames.ts';
 import { LogLimiter } from './log-limiter.ts';
-import { demandCertificate, type TlsIdentity, whyNotNode } from './tls-identity.ts';
+import { mutualTlsOptions, type TlsIdentity, checkNodeCertificate } from './tls-identity.ts';
 import type { SharedToken } from './token.ts';
 
 /** The reasons for which this node closes an incoming peer connection. */
@@ -48,11 +48,11 @@ const RECEIPT_MS = 200;
  */
 const RECEIPT = Uint8Array.of(1);
 /** The limit on connections without a handshake. The oldest one is closed to make room. */
-const STRANGERS_MAX = 64;
+const PENDING_HANDSHAKES_MAX = 64;
 /** A peer may have several connections, so that it can reconnect before its old one is closed. */
 const CONNECTIONS_PER_PEER_MAX = 4;
 
-class Refused extends Error {
+class ConnectionRejected extends Error {
   readonly reason: CloseReason;
   constructor(reason: CloseReason, message: string) {
     super(message);
@@ -60,7 +60,7 @@ class Refused extends Error {
   }
 }
 
-interface Stranger {
+interface PendingHandshake {
   readonly socket: net.Socket;
   readonly timer: NodeJS.Timeout;
 }
@@ -74,9 +74,9 @@ export class PeerListener implements AsyncDisposable {
   readonly #server: net.Server;
   readonly #sockets = new Set<net.Socket>();
   /** Keyed by remote address, which a TLS socket shares with its underlying socket. */
-  readonly #strangers = new Map<string, Stranger>();
+  readonly #pendingHandshakes = new Map<string, PendingHandshake>();
   /** The connections of each peer, oldest first. */
-  readonly #ofPeer = new Map<NodeId, net.Socket[]>();
+  readonly #socketsByPeer = new Map<NodeId, net.Socket[]>();
   readonly #isKnown: (id: string) => NodeId | undefined;
   readonly #onClientUrl: (id: NodeId, url: string) => void;
   readonly #log: LogLimiter;
@@ -107,11 +107,11 @@ export class PeerListener implements AsyncDisposable {
     this.#server =
       options.tls === undefined
         ? net.createServer({ noDelay: true }, accept)
-        : tls.createServer({ ...demandCertificate(options.tls), noDelay: true }, accept);
+        : tls.createServer({ ...mutualTlsOptions(options.tls), noDelay: true }, accept);
     this.#server.on('connection', (socket: net.Socket) => this.#admit(socket));
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: tls.TLSSocket) => {
       socket.destroy();
-      const why = whyRefused(error, socket);
+      const why = tlsRejectionReason(error, socket);
       if (why !== undefined) this.#count('unauthorized', `rejected a TLS connection: ${why}`);
     });
   }
@@ -132,26 +132,26 @@ export class PeerListener implements AsyncDisposable {
   /** The number of open connections that have completed the handshake. */
   get connected(): number {
     let count = 0;
-    for (const sockets of this.#ofPeer.values()) {
+    for (const sockets of this.#socketsByPeer.values()) {
       for (const socket of sockets) if (!socket.destroyed) count += 1;
     }
     return count;
   }
 
   /** Whether the peer is already connected or fewer than `peersMax` peers are. */
-  mayTake(peer: NodeId, peersMax: number): boolean {
-    return this.#ofPeer.has(peer) || this.#ofPeer.size < peersMax;
+  hasRoomFor(peer: NodeId, peersMax: number): boolean {
+    return this.#socketsByPeer.has(peer) || this.#socketsByPeer.size < peersMax;
   }
 
   /** Closes all connections from this peer, which may reconnect. */
   closeFrom(peer: NodeId, reason: CloseReason, why: string): void {
-    for (const socket of this.#ofPeer.get(peer)?.slice() ?? []) {
-      this.#close(socket, new Refused(reason, why), peer);
+    for (const socket of this.#socketsByPeer.get(peer)?.slice() ?? []) {
+      this.#close(socket, new ConnectionRejected(reason, why), peer);
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const { timer } of this.#strangers.values()) clearTimeout(timer);
+    for (const { timer } of this.#pendingHandshakes.values()) clearTimeout(timer);
     for (const socket of this.#sockets) socket.destroy();
     const closed = Promise.withResolvers<void>();
     this.#server.close(() => closed.resolve());
@@ -163,29 +163,30 @@ export class PeerListener implements AsyncDisposable {
     const address = addressOf(socket);
     const timeoutMs = this.#options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
     const timer = setTimeout(
-      () => this.#close(socket, new Refused('handshake-timeout', 'the handshake timed out')),
+      () =>
+        this.#close(socket, new ConnectionRejected('handshake-timeout', 'the handshake timed out')),
       timeoutMs,
     );
-    this.#strangers.set(address, { socket, timer });
+    this.#pendingHandshakes.set(address, { socket, timer });
     this.#sockets.add(socket);
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       this.#sockets.delete(socket);
-      this.#introduced(address);
+      this.#endPendingHandshake(address);
     });
-    const [oldest] = this.#strangers;
-    if (this.#strangers.size > STRANGERS_MAX && oldest !== undefined) {
+    const [oldest] = this.#pendingHandshakes;
+    if (this.#pendingHandshakes.size > PENDING_HANDSHAKES_MAX && oldest !== undefined) {
       this.#close(
         oldest[1].socket,
-        new Refused('crowded', 'too many connections are waiting for a handshake'),
+        new ConnectionRejected('crowded', 'too many connections are waiting for a handshake'),
       );
-      this.#introduced(oldest[0]);
+      this.#endPendingHandshake(oldest[0]);
     }
   }
 
-  #introduced(address: string): void {
-    clearTimeout(this.#strangers.get(address)?.timer);
-    this.#strangers.delete(address);
+  #endPendingHandshake(address: string): void {
+    clearTimeout(this.#pendingHandshakes.get(address)?.timer);
+    this.#pendingHandshakes.delete(address);
   }
 
   #accept(socket: net.Socket): void {
@@ -207,9 +208,9 @@ export class PeerListener implements AsyncDisposable {
             throw new DecodeError('the first frame is not a handshake');
           else {
             from = this.#checkHandshake(socket, payload);
-            frames.allow(FRAME_BYTES_MAX);
-            this.#introduced(address);
-            this.#welcome(from, socket);
+            frames.setLimit(FRAME_BYTES_MAX);
+            this.#endPendingHandshake(address);
+            this.#registerPeerSocket(from, socket);
             // The first receipt is sent immediately because it announces this node's feature level.
             socket.write(RECEIPT);
           }
@@ -229,52 +230,57 @@ export class PeerListener implements AsyncDisposable {
     const options = this.#options;
     // The token is checked first, so that an unauthenticated peer learns nothing about the cluster.
     if (options.token !== undefined && !options.token.matches(token)) {
-      throw new Refused('unauthorized', 'missing or invalid token');
+      throw new ConnectionRejected('unauthorized', 'missing or invalid token');
     }
     if (clusterId !== options.clusterId) {
-      throw new Refused(
+      throw new ConnectionRejected(
         'foreign',
         `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`,
       );
     }
     if (to !== options.id) {
-      throw new Refused(
+      throw new ConnectionRejected(
         'foreign',
         `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`,
       );
     }
     const peer = this.#isKnown(from);
     if (peer === undefined) {
-      throw new Refused('foreign', `${JSON.stringify(from)} is not a peer of this node`);
+      throw new ConnectionRejected('foreign', `${JSON.stringify(from)} is not a peer of this node`);
     }
     if (socket instanceof tls.TLSSocket) {
-      const why = whyNotNode(from, socket.getPeerCertificate());
-      if (why !== undefined) throw new Refused('unauthorized', why);
+      const why = checkNodeCertificate(from, socket.getPeerCertificate());
+      if (why !== undefined) throw new ConnectionRejected('unauthorized', why);
     }
     if (clientUrl !== '') this.#onClientUrl(peer, clientUrl);
     return peer;
   }
 
-  #welcome(peer: NodeId, socket: net.Socket): void {
-    const sockets = this.#ofPeer.get(peer) ?? [];
-    this.#ofPeer.set(peer, sockets);
+  #registerPeerSocket(peer: NodeId, socket: net.Socket): void {
+    const sockets = this.#socketsByPeer.get(peer) ?? [];
+    this.#socketsByPeer.set(peer, sockets);
     sockets.push(socket);
     socket.on('close', () => {
       const at = sockets.indexOf(socket);
       if (at >= 0) sockets.splice(at, 1);
-      if (sockets.length === 0 && this.#ofPeer.get(peer) === sockets) this.#ofPeer.delete(peer);
+      if (sockets.length === 0 && this.#socketsByPeer.get(peer) === sockets)
+        this.#socketsByPeer.delete(peer);
     });
     const [oldest] = sockets;
     if (sockets.length <= CONNECTIONS_PER_PEER_MAX || oldest === undefined) return;
     sockets.shift();
-    this.#close(oldest, new Refused('crowded', 'the peer has too many newer connections'), peer);
+    this.#close(
+      oldest,
+      new ConnectionRejected('crowded', 'the peer has too many newer connections'),
+      peer,
+    );
   }
 
   #close(socket: net.Socket, error: unknown, from?: string): void {
     if (socket.destroyed) return;
     const address = addressOf(socket);
     socket.destroy();
-    const reason = error instanceof Refused ? error.reason : 'malformed';
+    const reason = error instanceof ConnectionRejected ? error.reason : 'malformed';
     this.#count(reason, `closed the connection from ${from ?? address}: ${errorMessage(error)}`);
   }
 
@@ -289,7 +295,10 @@ function addressOf(socket: net.Socket): string {
 }
 
 /** Returns why TLS rejected a connection, or undefined if it was merely closed. */
-function whyRefused(error: NodeJS.ErrnoException, socket: tls.TLSSocket): string | undefined {
+function tlsRejectionReason(
+  error: NodeJS.ErrnoException,
+  socket: tls.TLSSocket,
+): string | undefined {
   // An untrusted certificate closes the socket, and the error then reports only the reset.
   if (error.code !== 'ECONNRESET') return error.message;
   // Despite its declared type, `authorizationError` is null or an error code.

@@ -20,28 +20,28 @@ const GATHER_TURNS_MAX = 6;
  */
 export function makeScheduler(): Scheduler & Disposable {
   const now = makeNodeClock();
-  let wanted: { readonly atNs: number; readonly run: () => void } | undefined;
+  let wakeup: { readonly atNs: number; readonly run: () => void } | undefined;
   let timer: NodeJS.Timeout | undefined;
   let timerAtNs = Infinity;
   const setTimer = (atNs: number): void => {
     clearTimeout(timer);
     timerAtNs = atNs;
     const waitMs = Math.min(Math.max(0, Math.ceil((atNs - now()) / 1e6)), 60_000);
-    timer = setTimeout(ring, waitMs);
+    timer = setTimeout(onTimer, waitMs);
   };
-  const ring = (): void => {
+  const onTimer = (): void => {
     timerAtNs = Infinity;
-    if (wanted === undefined) return;
-    const { atNs, run } = wanted;
+    if (wakeup === undefined) return;
+    const { atNs, run } = wakeup;
     if (atNs > now()) return setTimer(atNs);
-    wanted = undefined;
+    wakeup = undefined;
     setImmediate(run);
   };
   return {
     now,
     wakeAt(atNs, run) {
-      if (atNs === Infinity) wanted = undefined;
-      else if (wanted?.atNs !== atNs) wanted = { atNs, run };
+      if (atNs === Infinity) wakeup = undefined;
+      else if (wakeup?.atNs !== atNs) wakeup = { atNs, run };
       // A timer that fires early is simply rearmed. A busy leader postpones its heartbeat in every
       // turn and would otherwise set 10,000 timers per second that never fire.
       if (atNs < timerAtNs) setTimer(atNs);
@@ -49,17 +49,17 @@ export function makeScheduler(): Scheduler & Disposable {
     soon(run, waiting) {
       let seen = 0;
       let turns = 0;
-      const look = (): void => {
+      const poll = (): void => {
         const arrived = waiting();
         if (arrived === seen || turns === GATHER_TURNS_MAX) return run();
         seen = arrived;
         turns += 1;
-        setImmediate(look);
+        setImmediate(poll);
       };
-      setImmediate(look);
+      setImmediate(poll);
     },
     [Symbol.dispose]() {
-      wanted = undefined;
+      wakeup = undefined;
       clearTimeout(timer);
     },
   };

@@ -13,18 +13,18 @@ import type { GivenSetting } from './settings.ts';
 export function readSettingsFile(path: string): readonly GivenSetting[] {
   let text: string;
   try {
-    text = decoded(fs.readFileSync(path));
+    text = decodeText(fs.readFileSync(path));
   } catch (cause) {
-    throw refused(path, 'cannot be read', String(cause), cause);
+    throw settingsFileError(path, 'cannot be read', String(cause), cause);
   }
   let document: DocumentNode;
   try {
     document = parse(text, { mode: 'jsonc' });
   } catch (cause) {
-    throw refused(path, 'is not valid JSON', errorMessage(cause), cause);
+    throw settingsFileError(path, 'is not valid JSON', errorMessage(cause), cause);
   }
   if (document.body.type !== 'Object') {
-    throw refused(
+    throw settingsFileError(
       path,
       'does not contain an object',
       'the file must be one object of "raft.NAME": "VALUE" pairs',
@@ -32,10 +32,14 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
   }
   const given = new Map<string, GivenSetting>();
   for (const member of document.body.members) {
-    const setting = settingOf(path, member);
+    const setting = parseMember(path, member);
     if (given.has(setting.name)) {
       const line = member.loc.start.line;
-      throw refused(path, `sets ${setting.name} twice`, `the second occurrence is on line ${line}`);
+      throw settingsFileError(
+        path,
+        `sets ${setting.name} twice`,
+        `the second occurrence is on line ${line}`,
+      );
     }
     given.set(setting.name, setting);
   }
@@ -43,26 +47,26 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
 }
 
 /** Windows tools write a byte-order mark, and some write UTF-16. The decoder removes the mark. */
-function decoded(bytes: Uint8Array): string {
+function decodeText(bytes: Uint8Array): string {
   const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8';
   return new TextDecoder(encoding).decode(bytes);
 }
 
-function settingOf(path: string, { name: key, value, loc }: MemberNode): GivenSetting {
+function parseMember(path: string, { name: key, value, loc }: MemberNode): GivenSetting {
   const name = key.type === 'String' ? key.value : key.name;
   const { line } = loc.start;
   const source = { type: 'file', path, line } as const;
   if (value.type === 'String' || value.type === 'Boolean' || value.type === 'Number') {
     return { name, text: String(value.value), source };
   }
-  throw refused(
+  throw settingsFileError(
     path,
     `has a value of an unsupported type for ${name} (line ${line})`,
     'a value must be a string, an integer, true or false',
   );
 }
 
-function refused(path: string, what: string, why: string, cause?: unknown): UserError {
+function settingsFileError(path: string, what: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E057',

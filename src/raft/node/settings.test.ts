@@ -3,8 +3,13 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { TUNABLES } from './config.ts';
-import { describeSettings, gatherSettings, settingsHelp, variableOf } from './settings.ts';
+import { SETTING_DEFINITIONS } from './config.ts';
+import {
+  describeSettings,
+  gatherSettings,
+  settingsHelp,
+  environmentVariableName,
+} from './settings.ts';
 
 let directory = '';
 beforeAll(() => {
@@ -42,7 +47,7 @@ test('settings take precedence in the order --set, environment, file, default', 
     environment: { GONG_RAFT_FSYNC: 'never', GONG_RAFT_READ_MODE: 'stale', PATH: '/bin' },
     flags: [['raft.readMode', 'linearizable']],
   });
-  expect(settings.tunables).toMatchObject({
+  expect(settings.values).toMatchObject({
     heartbeatIntervalNs: 60_000_000,
     maxEntriesPerAppend: 32,
     fsync: 'never',
@@ -58,15 +63,15 @@ test('settings take precedence in the order --set, environment, file, default', 
 });
 
 test('every setting has a unique environment variable and appears in /config and --help', () => {
-  expect(variableOf('raft.heartbeatInterval')).toBe('GONG_RAFT_HEARTBEAT_INTERVAL');
-  const variables = TUNABLES.map(({ name }) => variableOf(name));
-  expect(new Set(variables).size).toBe(TUNABLES.length);
+  expect(environmentVariableName('raft.heartbeatInterval')).toBe('GONG_RAFT_HEARTBEAT_INTERVAL');
+  const variables = SETTING_DEFINITIONS.map(({ name }) => environmentVariableName(name));
+  expect(new Set(variables).size).toBe(SETTING_DEFINITIONS.length);
   const environment = Object.fromEntries(
-    TUNABLES.map(({ fallback }, i) => [variables[i] ?? '', fallback]),
+    SETTING_DEFINITIONS.map(({ fallback }, i) => [variables[i] ?? '', fallback]),
   );
   const described = describeSettings(gatherSettings({ environment, flags: [] }));
-  expect(Object.keys(described)).toEqual(TUNABLES.map(({ name }) => name));
-  for (const [i, { name }] of TUNABLES.entries()) {
+  expect(Object.keys(described)).toEqual(SETTING_DEFINITIONS.map(({ name }) => name));
+  for (const [i, { name }] of SETTING_DEFINITIONS.entries()) {
     expect(described[name]).toMatchObject({ source: `environment ${variables[i]}` });
     expect(settingsHelp()).toContain(name);
   }
@@ -112,8 +117,8 @@ test('a settings file may have a byte-order mark, CRLF line endings and UTF-16 e
   const text = '\uFEFF{\r\n"raft.fsync": "never"\r\n}\r\n';
   const utf16 = (): Buffer => Buffer.from(text, 'utf16le');
   for (const saved of [text, utf16(), utf16().swap16()]) {
-    const { tunables } = gatherSettings({ file: file(saved), environment: {}, flags: [] });
-    expect(tunables.fsync).toBe('never');
+    const { values } = gatherSettings({ file: file(saved), environment: {}, flags: [] });
+    expect(values.fsync).toBe('never');
   }
 });
 

@@ -1,6 +1,11 @@
 import { assertNever } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { parseTunables, resolveSettings, TUNABLES, type Tunables } from './config.ts';
+import {
+  parseNodeSettings,
+  resolveSettings,
+  SETTING_DEFINITIONS,
+  type NodeSettings,
+} from './config.ts';
 import { readSettingsFile } from './settings-file.ts';
 
 export type SettingSource =
@@ -17,7 +22,7 @@ export interface GivenSetting {
 
 /** The effective settings of a node and their sources. */
 export interface Settings {
-  readonly tunables: Tunables;
+  readonly values: NodeSettings;
   /** Every setting by name, in the order of `SETTING_DEFINITIONS`. */
   readonly resolved: ReadonlyMap<string, Omit<GivenSetting, 'name'>>;
 }
@@ -25,7 +30,7 @@ export interface Settings {
 const VARIABLE_PREFIX = 'GONG_RAFT_';
 
 /** Maps `raft.heartbeatInterval` to `GONG_RAFT_HEARTBEAT_INTERVAL`. */
-export function variableOf(name: string): string {
+export function environmentVariableName(name: string): string {
   const word = name.replace(/^raft\./, '');
   return VARIABLE_PREFIX + word.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 }
@@ -43,9 +48,9 @@ export function gatherSettings(sources: {
 }): Settings {
   const given: GivenSetting[] = [];
   if (sources.file !== undefined) given.push(...readSettingsFile(sources.file));
-  given.push(...ofEnvironment(sources.environment));
+  given.push(...readEnvironment(sources.environment));
   for (const [name, text] of sources.flags) given.push({ name, text, source: { type: 'flag' } });
-  for (const setting of given) checkAlone(setting);
+  for (const setting of given) validateSetting(setting);
   const texts = Object.fromEntries(given.map(({ name, text }) => [name, text]));
   const resolved = new Map<string, Omit<GivenSetting, 'name'>>(
     Object.entries(resolveSettings(texts)).map(([name, text]) => [
@@ -54,22 +59,24 @@ export function gatherSettings(sources: {
     ]),
   );
   for (const { name, text, source } of given) resolved.set(name, { text, source });
-  return { tunables: parseTunables(texts), resolved };
+  return { values: parseNodeSettings(texts), resolved };
 }
 
-function ofEnvironment(
+function readEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly GivenSetting[] {
   const given: GivenSetting[] = [];
   for (const [variable, text] of Object.entries(environment)) {
     if (!variable.startsWith(VARIABLE_PREFIX) || text === undefined) continue;
-    const name = TUNABLES.find((tunable) => variableOf(tunable.name) === variable)?.name;
+    const name = SETTING_DEFINITIONS.find(
+      (definition) => environmentVariableName(definition.name) === variable,
+    )?.name;
     if (name === undefined) {
       throw new UserError({
         kind: 'usage',
         code: 'GONG-E051',
         what: `the environment variable ${variable} is not a known setting`,
-        why: `the known variables are ${TUNABLES.map((tunable) => variableOf(tunable.name)).join(', ')}`,
+        why: `the known variables are ${SETTING_DEFINITIONS.map((definition) => environmentVariableName(definition.name)).join(', ')}`,
         fix: `correct the name, or unset ${variable}`,
       });
     }
@@ -78,24 +85,24 @@ function ofEnvironment(
   return given;
 }
 
-function checkAlone({ name, text, source }: GivenSetting): void {
-  const tunable = TUNABLES.find((row) => row.name === name);
-  if (tunable === undefined) {
+function validateSetting({ name, text, source }: GivenSetting): void {
+  const definition = SETTING_DEFINITIONS.find((row) => row.name === name);
+  if (definition === undefined) {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E051',
       what: `unknown setting ${name} (${describeSource(source)})`,
-      why: `a node has the settings ${TUNABLES.map((row) => row.name).join(', ')}`,
+      why: `a node has the settings ${SETTING_DEFINITIONS.map((row) => row.name).join(', ')}`,
       fix: 'correct the name',
     });
   }
-  if (tunable.parse(text) !== undefined) return;
+  if (definition.parse(text) !== undefined) return;
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E052',
     what: `invalid setting ${name}=${text} (${describeSource(source)})`,
-    why: `expected ${tunable.form}; the setting is ${tunable.meaning}`,
-    fix: `for example ${tunable.fallback}`,
+    why: `expected ${definition.form}; the setting is ${definition.meaning}`,
+    fix: `for example ${definition.fallback}`,
   });
 }
 
@@ -118,7 +125,7 @@ export function describeSource(source: SettingSource): string {
 /** Returns the `settings` object of `GET /config`. */
 export function describeSettings(settings: Settings): Readonly<Record<string, object>> {
   return Object.fromEntries(
-    TUNABLES.map(({ name, fallback, form, meaning }) => {
+    SETTING_DEFINITIONS.map(({ name, fallback, form, meaning }) => {
       const { text, source } = settings.resolved.get(name) ?? {
         text: fallback,
         source: { type: 'default' },
@@ -131,8 +138,8 @@ export function describeSettings(settings: Settings): Readonly<Record<string, ob
 
 /** Returns one paragraph per setting for `--help`. */
 export function settingsHelp(): string {
-  return TUNABLES.map(
+  return SETTING_DEFINITIONS.map(
     ({ name, fallback, form, meaning }) =>
-      `  ${name}=${fallback}\n      ${meaning}\n      ${form}; ${variableOf(name)}`,
+      `  ${name}=${fallback}\n      ${meaning}\n      ${form}; ${environmentVariableName(name)}`,
   ).join('\n');
 }

@@ -17,7 +17,7 @@ import { ClientServer } from './client-server.ts';
 import { makeApi } from './http.ts';
 import { NodeMetrics } from './metrics.ts';
 import { parseAddress } from './peer-address.ts';
-import { remarksOn } from './config.ts';
+import { settingWarnings } from './config.ts';
 import { makeScheduler } from './scheduler.ts';
 import { readSecurity, type Security } from './security.ts';
 import { describeSettings, gatherSettings, type Settings, settingsHelp } from './settings.ts';
@@ -35,7 +35,7 @@ export const NODE_EXIT = {
 } as const;
 
 /** The components that a planted defect can replace. */
-export interface NodeParts {
+export interface NodeComponents {
   readonly rules: Rules;
   readonly stateRules: StateRules;
   readonly openDisk: (directory: string) => Disk;
@@ -43,7 +43,7 @@ export interface NodeParts {
   readonly wrapNetwork: (network: Network) => Network;
 }
 
-export const PRODUCTION: NodeParts = {
+export const PRODUCTION: NodeComponents = {
   rules: PAPER_RULES,
   stateRules: STATE_RULES,
   openDisk: openDirectory,
@@ -177,18 +177,18 @@ function parsePeer(text: string): PeerAddress {
 function parseInitial(
   id: NodeId,
   peers: readonly PeerAddress[],
-  given: { readonly initial?: string | undefined; readonly join: boolean },
+  args: { readonly initial?: string | undefined; readonly join: boolean },
 ): Configuration {
-  if (given.join) {
-    if (given.initial !== undefined) throw new Error('--join and --initial are mutually exclusive');
+  if (args.join) {
+    if (args.initial !== undefined) throw new Error('--join and --initial are mutually exclusive');
     return NO_CONFIGURATION;
   }
   const known = [id, ...peers.map((peer) => peer.id)];
-  if (given.initial === undefined) return makeConfiguration(known);
-  const names = given.initial.split(',').map(nodeId);
-  const stranger = names.find((name) => !known.includes(name));
-  if (stranger !== undefined)
-    throw new Error(`--initial names ${stranger}, which has no --peer address`);
+  if (args.initial === undefined) return makeConfiguration(known);
+  const names = args.initial.split(',').map(nodeId);
+  const unknownNode = names.find((name) => !known.includes(name));
+  if (unknownNode !== undefined)
+    throw new Error(`--initial names ${unknownNode}, which has no --peer address`);
   if (!names.includes(id))
     throw new Error(`--initial does not include ${id}; use --join to add a node later`);
   if (new Set(names).size < names.length) throw new Error('--initial names a node twice');
@@ -202,80 +202,83 @@ function parseSetting(text: string): [string, string] {
 }
 
 /** Runs a node until a signal, a fatal error or, with `--stop-with-stdin`, the end of stdin. */
-export async function startNode(argv: readonly string[], parts: NodeParts): Promise<void> {
-  let given: Arguments;
+export async function startNode(
+  argv: readonly string[],
+  components: NodeComponents,
+): Promise<void> {
+  let args: Arguments;
   try {
-    given = parseArguments(argv);
+    args = parseArguments(argv);
   } catch (error) {
     const why = error instanceof UserError ? `${error.message}: ${error.why}` : String(error);
     return quit(NODE_EXIT.usage, `${why}\n${USAGE}`);
   }
-  const { tunables } = given.settings;
+  const { values: settings } = args.settings;
   const log = (line: string): void => {
-    process.stdout.write(`${new Date().toISOString()} ${given.id} ${line}\n`);
+    process.stdout.write(`${new Date().toISOString()} ${args.id} ${line}\n`);
   };
-  for (const remark of remarksOn(tunables)) log(`warning: ${remark}`);
-  const id = nodeId(given.id);
+  for (const warning of settingWarnings(settings)) log(`warning: ${warning}`);
+  const id = nodeId(args.id);
   let driver: Driver | undefined;
   const metrics = new NodeMetrics();
   // Listening precedes any disk access, so a node that is started twice stops here.
   const transport = await Transport.listen({
-    clusterId: given.clusterId,
+    clusterId: args.clusterId,
     id,
-    host: given.host,
-    port: given.peerPort,
-    peers: given.peers,
-    clientUrl: given.clientUrl,
-    ...given.security,
+    host: args.host,
+    port: args.peerPort,
+    peers: args.peers,
+    clientUrl: args.clientUrl,
+    ...args.security,
     // A long election timeout implies a slow network, whose connections must not be dropped.
-    silenceMsMax: Math.max(SILENCE_MS_MAX, tunables.electionTimeout.maxNs / 1e6),
+    silenceMsMax: Math.max(SILENCE_MS_MAX, settings.electionTimeout.maxNs / 1e6),
     onMessage: (from, bytes) => driver?.receive(from, bytes),
     onDisconnect: (peer) => driver?.disconnected(peer),
     log,
   }).catch((error: unknown) =>
-    quit(NODE_EXIT.portInUse, `peer port ${given.peerPort}: ${String(error)}`),
+    quit(NODE_EXIT.portInUse, `peer port ${args.peerPort}: ${String(error)}`),
   );
 
-  await own(given.dataDir);
+  await lockDataDirectory(args.dataDir);
   try {
     const started = await Driver.start({
       config: {
         id,
-        configuration: given.initial,
-        electionTimeout: tunables.electionTimeout,
-        heartbeatIntervalNs: tunables.heartbeatIntervalNs,
-        maxEntriesPerAppend: tunables.maxEntriesPerAppend,
-        maxBytesPerAppend: tunables.maxBytesPerAppend,
-        maxInflightAppends: tunables.maxInflightAppends,
-        preVote: tunables.preVote,
-        checkQuorum: tunables.checkQuorum,
-        leaseDriftPpm: tunables.leaseDriftPpm,
-        catchUpTimeoutNs: Math.ceil(tunables.changeTimeoutNs / 2),
+        configuration: args.initial,
+        electionTimeout: settings.electionTimeout,
+        heartbeatIntervalNs: settings.heartbeatIntervalNs,
+        maxEntriesPerAppend: settings.maxEntriesPerAppend,
+        maxBytesPerAppend: settings.maxBytesPerAppend,
+        maxInflightAppends: settings.maxInflightAppends,
+        preVote: settings.preVote,
+        checkQuorum: settings.checkQuorum,
+        leaseDriftPpm: settings.leaseDriftPpm,
+        catchUpTimeoutNs: Math.ceil(settings.changeTimeoutNs / 2),
       },
-      clusterId: given.clusterId,
-      fsync: tunables.fsync,
-      fsyncIntervalNs: tunables.fsyncIntervalNs,
-      requestTimeoutNs: tunables.requestTimeoutNs,
-      changeTimeoutNs: tunables.changeTimeoutNs,
-      batchDelayNs: tunables.batchDelayNs,
-      followers: tunables.followers,
+      clusterId: args.clusterId,
+      fsync: settings.fsync,
+      fsyncIntervalNs: settings.fsyncIntervalNs,
+      requestTimeoutNs: settings.requestTimeoutNs,
+      changeTimeoutNs: settings.changeTimeoutNs,
+      batchDelayNs: settings.batchDelayNs,
+      followers: settings.followers,
       snapshots: {
-        threshold: tunables.snapshotThreshold,
-        trailing: tunables.snapshotTrailing,
-        thresholdBytes: tunables.snapshotThresholdBytes,
-        trailingBytes: tunables.snapshotTrailingBytes,
+        threshold: settings.snapshotThreshold,
+        trailing: settings.snapshotTrailing,
+        thresholdBytes: settings.snapshotThresholdBytes,
+        trailingBytes: settings.snapshotTrailingBytes,
       },
       cpuNs: threadCpuNs,
       onRejected: ({ from, reason }) => transport.closeFrom(from, 'contradiction', reason),
-      onConfiguration: (configuration) => transport.follow(configuration),
+      onConfiguration: (configuration) => transport.applyConfiguration(configuration),
       observer: metrics.observer,
-      rules: parts.rules,
-      stateRules: parts.stateRules,
+      rules: components.rules,
+      stateRules: components.stateRules,
       // Election timeouts must differ between nodes and restarts, and the WAL salt must be
       // unguessable.
       random: makeRandom(randomUUID()),
-      disk: metrics.timed(parts.openDisk(given.dataDir)),
-      network: parts.wrapNetwork(transport),
+      disk: metrics.instrumentDisk(components.openDisk(args.dataDir)),
+      network: components.wrapNetwork(transport),
       scheduler: makeScheduler(),
       onFatal: (error) => {
         const isBug = error instanceof Error && error.name === 'InvariantError';
@@ -297,11 +300,11 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
     }
   } catch (error) {
     if (!(error instanceof WalDamage)) return quit(NODE_EXIT.disk, describe(error));
-    return quit(NODE_EXIT.damage, `refuses to start on ${given.dataDir}: ${error.message}`);
+    return quit(NODE_EXIT.damage, `refuses to start on ${args.dataDir}: ${error.message}`);
   }
   transport.connect();
-  await listen(serveClients(driver, transport, metrics, given).server, given);
-  log(`serves clients on ${given.host}:${given.clientPort}, pid ${process.pid}`);
+  await listen(serveClients(driver, transport, metrics, args).server, args);
+  log(`serves clients on ${args.host}:${args.clientPort}, pid ${process.pid}`);
 
   const stop = (): void => {
     driver.stop();
@@ -309,14 +312,14 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
   };
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
-  if (given.stopWithStdin) {
+  if (args.stopWithStdin) {
     process.stdin.on('close', stop);
     process.stdin.resume();
   }
 }
 
 /** SAFETY: two processes in one directory would both acknowledge writes and corrupt the log. */
-async function own(directory: string): Promise<void> {
+async function lockDataDirectory(directory: string): Promise<void> {
   try {
     const lock = await lockDirectory(directory);
     // The listener keeps the lock referenced; otherwise garbage collection would release it.
@@ -325,8 +328,8 @@ async function own(directory: string): Promise<void> {
     if (!(error instanceof DirectoryInUse)) {
       return quit(NODE_EXIT.disk, `cannot lock ${directory}: ${describe(error)}`);
     }
-    const way = 'stop that process, or choose another directory with --data-dir';
-    return quit(NODE_EXIT.directoryInUse, `cannot start: ${error.message}; ${way}`);
+    const fix = 'stop that process, or choose another directory with --data-dir';
+    return quit(NODE_EXIT.directoryInUse, `cannot start: ${error.message}; ${fix}`);
   }
 }
 
@@ -334,13 +337,13 @@ function serveClients(
   driver: Driver,
   transport: Transport,
   metrics: NodeMetrics,
-  given: Arguments,
+  args: Arguments,
 ): ClientServer {
-  const { tunables } = given.settings;
+  const { values: settings } = args.settings;
   const api = makeApi(driver, {
-    readMode: tunables.readMode,
-    limits: tunables,
-    sessionExpiryMs: Math.round(tunables.sessionExpiryNs / 1_000_000),
+    readMode: settings.readMode,
+    limits: settings,
+    sessionExpiryMs: Math.round(settings.sessionExpiryNs / 1_000_000),
     status: () => ({
       ...driver.status(),
       pid: process.pid,
@@ -349,27 +352,27 @@ function serveClients(
       clients: { ...clients.counts, pending: clients.pending },
     }),
     config: () => ({
-      id: given.id,
-      clusterId: given.clusterId,
-      clientUrl: given.clientUrl,
-      token: given.security.token !== undefined,
-      tls: given.security.tls !== undefined,
-      settings: describeSettings(given.settings),
+      id: args.id,
+      clusterId: args.clusterId,
+      clientUrl: args.clientUrl,
+      token: args.security.token !== undefined,
+      tls: args.security.tls !== undefined,
+      settings: describeSettings(args.settings),
     }),
     metrics: () => metrics.scrape(),
-    clientUrlOf: (node) => (node === given.id ? given.clientUrl : transport.clientUrlOf(node)),
+    clientUrlOf: (node) => (node === args.id ? args.clientUrl : transport.clientUrlOf(node)),
   });
-  const clients = new ClientServer({ ...given.security, ...tunables }, api);
+  const clients = new ClientServer({ ...args.security, ...settings }, api);
   metrics.read({ status: () => driver.status(), peers: transport, clients });
   return clients;
 }
 
-async function listen(server: http.Server, given: Arguments): Promise<void> {
+async function listen(server: http.Server, args: Arguments): Promise<void> {
   const listening = Promise.withResolvers<void>();
   server.once('error', (error) =>
-    quit(NODE_EXIT.portInUse, `client port ${given.clientPort}: ${error.message}`),
+    quit(NODE_EXIT.portInUse, `client port ${args.clientPort}: ${error.message}`),
   );
-  server.listen(given.clientPort, given.host, () => listening.resolve());
+  server.listen(args.clientPort, args.host, () => listening.resolve());
   await listening.promise;
 }
 

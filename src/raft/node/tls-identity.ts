@@ -11,7 +11,7 @@ export interface TlsIdentity {
 }
 
 /** Returns server options that require a client certificate signed by `ca`. */
-export function demandCertificate(identity: TlsIdentity): tls.TlsOptions {
+export function mutualTlsOptions(identity: TlsIdentity): tls.TlsOptions {
   return { ...identity, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2' };
 }
 
@@ -19,7 +19,10 @@ export function demandCertificate(identity: TlsIdentity): tls.TlsOptions {
  * Returns why a certificate does not belong to the node, or undefined if it does. A node
  * certificate has the node id as a DNS name, so a client certificate of the same CA does not pass.
  */
-export function whyNotNode(id: string, certificate: tls.PeerCertificate): string | undefined {
+export function checkNodeCertificate(
+  id: string,
+  certificate: tls.PeerCertificate,
+): string | undefined {
   return tls.checkServerIdentity(id, certificate)?.message;
 }
 
@@ -32,7 +35,7 @@ export function readTlsIdentity(files: {
   const { cert, key, ca } = files;
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined || ca === undefined) {
-    throw refused(
+    throw tlsError(
       'TLS needs all of --tls-cert, --tls-key and --tls-ca',
       'at least one of the three flags is missing',
     );
@@ -42,7 +45,7 @@ export function readTlsIdentity(files: {
     tls.createSecureContext(identity);
   } catch (cause) {
     const why = errorMessage(cause);
-    throw refused(`${cert}, ${key} and ${ca} are not a valid TLS configuration`, why, cause);
+    throw tlsError(`${cert}, ${key} and ${ca} are not a valid TLS configuration`, why, cause);
   }
   return identity;
 }
@@ -51,11 +54,11 @@ function read(path: string): Buffer {
   try {
     return fs.readFileSync(path);
   } catch (cause) {
-    throw refused(`${path} cannot be read`, String(cause), cause);
+    throw tlsError(`${path} cannot be read`, String(cause), cause);
   }
 }
 
-function refused(what: string, why: string, cause?: unknown): UserError {
+function tlsError(what: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E059',

@@ -38,17 +38,17 @@ export function readTokenFile(path: string): SharedToken {
   try {
     text = fs.readFileSync(path, 'utf8').trim();
   } catch (cause) {
-    throw refused(path, 'cannot be read', String(cause), cause);
+    throw tokenFileError(path, 'cannot be read', String(cause), cause);
   }
   if (!/^[\x21-\x7e]+$/.test(text)) {
-    throw refused(
+    throw tokenFileError(
       path,
       'does not contain a valid token',
       'a token must be one line of printable ASCII without spaces',
     );
   }
   if (text.length < LENGTH_MIN) {
-    throw refused(
+    throw tokenFileError(
       path,
       'contains a token that is too short',
       `a token must have at least ${LENGTH_MIN} characters`,
@@ -57,7 +57,7 @@ export function readTokenFile(path: string): SharedToken {
   return new SharedToken(text);
 }
 
-function refused(path: string, what: string, why: string, cause?: unknown): UserError {
+function tokenFileError(path: string, what: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E058',

@@ -220,7 +220,7 @@ test('the transport connects to a member at its configured address unless --peer
   const [first, second] = [await open('z', at[0] ?? 0, []), await open('z', at[1] ?? 0, [])];
   const b = await open('b', ports[1] ?? 0, []);
   const follow = (port: number) =>
-    a.transport.follow(
+    a.transport.applyConfiguration(
       makeConfiguration(['a', 'b', 'z'].map(nodeId), {
         addresses: new Map([
           [nodeId('z'), `127.0.0.1:${port}`],

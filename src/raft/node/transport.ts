@@ -7,7 +7,7 @@ import { encodeFrame, encodeHandshake, FRAME_BYTES_MAX } from './frames.ts';
 import { type HostAndPort, parseAddress } from './peer-address.ts';
 import { LogLimiter } from './log-limiter.ts';
 import { type CloseReason, PeerListener, type PeerListenerOptions } from './peer-listener.ts';
-import { whyNotNode } from './tls-identity.ts';
+import { checkNodeCertificate } from './tls-identity.ts';
 
 export interface PeerAddress extends HostAndPort {
   readonly id: NodeId;
@@ -25,7 +25,7 @@ export interface TransportOptions extends PeerListenerOptions {
 
 const BACKOFF_MS = { first: 20, max: 500 };
 /** A connection that lasted this long resets the reconnect backoff. */
-const LASTING_MS = 1000;
+const STABLE_CONNECTION_MS = 1000;
 const CONNECT_TIMEOUT_MS = 1000;
 /** The send queue limit per peer. Further messages are dropped, which Raft tolerates. */
 const QUEUED_BYTES_MAX = 2 * FRAME_BYTES_MAX;
@@ -47,7 +47,7 @@ const CLIENT_URLS_MAX = 1024;
 export class Transport implements Network, AsyncDisposable {
   readonly #options: TransportOptions;
   readonly #listener: PeerListener;
-  readonly #outgoing: Map<NodeId, Outgoing>;
+  readonly #outgoing: Map<NodeId, OutgoingConnection>;
   readonly #clientUrls = new Map<NodeId, string>();
   /** The timers that close the connections to removed members. */
   readonly #leaving = new Map<NodeId, NodeJS.Timeout>();
@@ -57,10 +57,12 @@ export class Transport implements Network, AsyncDisposable {
     this.#options = options;
     this.#listener = new PeerListener(
       options,
-      (name) => this.#nameOf(name),
+      (name) => this.#acceptPeerName(name),
       (id, url) => this.#learnUrl(id, url),
     );
-    this.#outgoing = new Map(options.peers.map((at) => [at.id, new Outgoing(options, at)]));
+    this.#outgoing = new Map(
+      options.peers.map((at) => [at.id, new OutgoingConnection(options, at)]),
+    );
   }
 
   /** Starts listening, or rejects if the port is in use. `connect` dials the peers. */
@@ -76,32 +78,32 @@ export class Transport implements Network, AsyncDisposable {
   }
 
   /** Connects to new members, unless `--peer` gave their address, and drops removed members. */
-  follow(configuration: Configuration): void {
+  applyConfiguration(configuration: Configuration): void {
     const { id: own, peers } = this.#options;
     const all = members(configuration);
     for (const node of all) {
-      this.#stays(node);
+      this.#cancelRemoval(node);
       const address = parseAddress(configuration.addresses.get(node) ?? '');
       if (address === undefined || node === own || peers.some(({ id }) => id === node)) continue;
       const before = this.#outgoing.get(node);
       if (before?.isAt(address) === true) continue;
       before?.close();
-      const outgoing = new Outgoing(this.#options, { id: node, ...address });
+      const outgoing = new OutgoingConnection(this.#options, { id: node, ...address });
       this.#outgoing.set(node, outgoing);
       if (this.#isConnecting) outgoing.dial();
     }
     for (const node of this.#outgoing.keys()) {
-      if (!all.includes(node) && !peers.some(({ id }) => id === node)) this.#leaves(node);
+      if (!all.includes(node) && !peers.some(({ id }) => id === node)) this.#scheduleRemoval(node);
     }
   }
 
-  #stays(node: NodeId): void {
+  #cancelRemoval(node: NodeId): void {
     clearTimeout(this.#leaving.get(node));
     this.#leaving.delete(node);
   }
 
   /** The connection lingers so that the node can learn of its removal. */
-  #leaves(node: NodeId): void {
+  #scheduleRemoval(node: NodeId): void {
     if (this.#leaving.has(node)) return;
     const timer = setTimeout(() => {
       this.#leaving.delete(node);
@@ -115,17 +117,17 @@ export class Transport implements Network, AsyncDisposable {
    * Accepts unknown peers, because this node's configuration may be out of date (§6). Their number
    * is limited, since they choose their own names.
    */
-  #nameOf(name: string): NodeId | undefined {
+  #acceptPeerName(name: string): NodeId | undefined {
     const id = nodeId(name);
     if (name === '' || id === this.#options.id) return undefined;
     if (this.#outgoing.has(id)) return id;
-    return this.#listener.mayTake(id, UNKNOWN_MAX) ? id : undefined;
+    return this.#listener.hasRoomFor(id, UNKNOWN_MAX) ? id : undefined;
   }
 
   /** The map is bounded because a peer could connect under ever new names. */
   #learnUrl(peer: NodeId, url: string): void {
-    const isKept = this.#clientUrls.has(peer) || this.#clientUrls.size < CLIENT_URLS_MAX;
-    if (isKept || this.knows(peer)) this.#clientUrls.set(peer, url);
+    const hasRoom = this.#clientUrls.has(peer) || this.#clientUrls.size < CLIENT_URLS_MAX;
+    if (hasRoom || this.knows(peer)) this.#clientUrls.set(peer, url);
   }
 
   knows(node: NodeId): boolean {
@@ -174,7 +176,7 @@ export class Transport implements Network, AsyncDisposable {
 }
 
 /** The connection on which this node sends to one peer. It reconnects whenever it is lost. */
-class Outgoing {
+class OutgoingConnection {
   readonly #options: TransportOptions;
   readonly #peer: PeerAddress;
   readonly #log: LogLimiter;
@@ -188,7 +190,7 @@ class Outgoing {
   /** False until the first receipt arrives. */
   readsPatience = false;
   /** The timer that runs while sent data awaits a receipt. */
-  #silence: NodeJS.Timeout | undefined;
+  #receiptTimer: NodeJS.Timeout | undefined;
 
   constructor(options: TransportOptions, peer: PeerAddress) {
     this.#options = options;
@@ -220,7 +222,7 @@ class Outgoing {
     // The peer sends only receipts. The latest one gives its current feature level.
     socket.on('data', (receipts: Buffer) => {
       this.readsPatience = (receipts.at(-1) ?? 0) >= 1;
-      this.#endSilence();
+      this.#clearReceiptTimer();
     });
     socket.on('close', () => this.#onClose());
   }
@@ -236,7 +238,7 @@ class Outgoing {
       minVersion: 'TLSv1.2',
       // The certificate names the node id, because addresses may change.
       checkServerIdentity: (_host, certificate) => {
-        const why = whyNotNode(id, certificate);
+        const why = checkNodeCertificate(id, certificate);
         return why === undefined ? undefined : new Error(why);
       },
     });
@@ -277,16 +279,16 @@ class Outgoing {
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    this.#endSilence();
+    this.#clearReceiptTimer();
     this.#socket?.destroy();
   }
 
   #awaitReceipt(socket: net.Socket): void {
-    this.#silence ??= setTimeout(() => {
-      const silence = this.#silence;
+    this.#receiptTimer ??= setTimeout(() => {
+      const silence = this.#receiptTimer;
       // A process that was paused must first read the receipts that arrived in the meantime.
       setImmediate(() => {
-        if (silence === undefined || silence !== this.#silence) return;
+        if (silence === undefined || silence !== this.#receiptTimer) return;
         // A reset discards stale buffered data that would arrive in a burst. TLS sockets cannot be
         // reset.
         if (socket instanceof tls.TLSSocket) socket.destroy();
@@ -295,21 +297,21 @@ class Outgoing {
     }, this.#options.silenceMsMax ?? SILENCE_MS_MAX);
   }
 
-  #endSilence(): void {
-    clearTimeout(this.#silence);
-    this.#silence = undefined;
+  #clearReceiptTimer(): void {
+    clearTimeout(this.#receiptTimer);
+    this.#receiptTimer = undefined;
   }
 
   #onClose(): void {
     clearTimeout(this.#timer);
-    this.#endSilence();
+    this.#clearReceiptTimer();
     this.#socket = undefined;
     this.readsPatience = false;
     this.#isCorked = false;
     if (this.#isConnected) {
       this.#options.onDisconnect(this.#peer.id);
       const lastedMs = performance.now() - this.#connectedAt;
-      if (lastedMs >= LASTING_MS) this.#backoffMs = BACKOFF_MS.first;
+      if (lastedMs >= STABLE_CONNECTION_MS) this.#backoffMs = BACKOFF_MS.first;
     }
     this.#isConnected = false;
     if (this.#isClosed) return;

@@ -1,5 +1,5 @@
 import type uPlot from 'uplot';
-import { formatInstant } from '../../lib/duration.ts';
+import { formatTimestamp } from '../../lib/duration.ts';
 import { axes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { Charts, Lane, RoleInterval } from './data.ts';
@@ -90,5 +90,5 @@ function describeCursor(plot: uPlot, lanes: readonly Lane[]): string {
     const term = now?.term === undefined || now.term === null ? '' : ` (${now.term})`;
     return `${node} ${now?.role ?? 'silent'}${term}`;
   });
-  return `${formatInstant(ns)}: ${roles.join(', ')}`;
+  return `${formatTimestamp(ns)}: ${roles.join(', ')}`;
 }

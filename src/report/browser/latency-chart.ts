@@ -1,5 +1,5 @@
 import type uPlot from 'uplot';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
 import { type Charts, type Density, OUTCOMES, type Points } from './data.ts';
 import { h } from './dom.ts';
@@ -123,7 +123,7 @@ function describeQuantiles(plot: uPlot, all: Charts['quantiles']): string {
   const i = plot.cursor.idx ?? -1;
   const [p50, p99] = [all?.p50Ns[i], all?.p99Ns[i]];
   if (typeof p50 !== 'number' || typeof p99 !== 'number') return '';
-  return `${formatInstant(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
+  return `${formatTimestamp(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
 }
 
 function describeNearestPoint(plot: uPlot, points: Points, functions: readonly string[]): string {
@@ -133,6 +133,6 @@ function describeNearestPoint(plot: uPlot, points: Points, functions: readonly s
   const f = functions[Math.floor(kind / OUTCOMES.length)] ?? '?';
   const outcome = OUTCOME_LABELS[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
   const took = formatDuration((points.latencyUs[found] ?? 0) * 1e3);
-  const at = formatInstant((points.timeUs[found] ?? 0) * 1e3);
+  const at = formatTimestamp((points.timeUs[found] ?? 0) * 1e3);
   return `${f}, ${outcome}, ${took}, completed at ${at}: line ${points.line[found]} of history.jsonl`;
 }

@@ -1,5 +1,5 @@
 import type uPlot from 'uplot';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { Charts, StalePoints } from './data.ts';
 import { h } from './dom.ts';
@@ -65,7 +65,7 @@ function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2
 
 function describe({ timeUs, lateUs, node, nodes, line }: StalePoints, i: number): string {
   const late = formatDuration((lateUs[i] ?? 0) * 1e3);
-  const at = formatInstant((timeUs[i] ?? 0) * 1e3);
+  const at = formatTimestamp((timeUs[i] ?? 0) * 1e3);
   const who = nodes[node[i] ?? 0] ?? '?';
   return `${late} stale, served by ${who}, invoked at ${at}: line ${line[i]} of history.jsonl`;
 }

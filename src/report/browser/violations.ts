@@ -1,6 +1,6 @@
 import type { PageData, PageOperation, Violation } from './data.ts';
 import { button, h, section } from './dom.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { drawTimeline, namesWidth } from './timeline.ts';
 import { stepToFit } from './timeline-layout.ts';
 
@@ -171,8 +171,8 @@ function linkTo({ line, text, client, node }: PageOperation): HTMLElement {
 
 function renderDetails(operation: PageOperation): readonly Node[] {
   const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
-  const from = beginNs === null ? '' : `, ${formatInstant(beginNs)}`;
-  const to = endNs === null ? '' : ` to ${formatInstant(endNs)}`;
+  const from = beginNs === null ? '' : `, ${formatTimestamp(beginNs)}`;
+  const to = endNs === null ? '' : ` to ${formatTimestamp(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
   const unneeded = isWeak ? '; the proof does not need its result' : '';

@@ -1,9 +1,9 @@
 import { plural } from '../../lib/text.ts';
-import { beginOf, endOf, instantsText, timelineOf } from './timeline.ts';
-import { describeFaultInForce } from '../text/faults.ts';
-import { describeOperation, processOf } from '../../results/operation-text.ts';
+import { beginOf, endOf, formatTimestamps, buildTimeline } from './timeline.ts';
+import { describeActiveFault } from '../text/faults.ts';
+import { describeOperation, formatProcess } from '../../results/operation-text.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { fenced, plain, table } from '../markdown.ts';
+import { codeBlock, escapeMarkdown, markdownTable } from '../markdown.ts';
 import { timelineSvg } from './timeline-svg.ts';
 import { timelineText } from '../text/timeline.ts';
 import type {
@@ -11,7 +11,7 @@ import type {
   ReportedCounterexample,
   ReportedFailure,
   ReportedOperation,
-  ReportedPart,
+  CounterexampleOperation,
 } from '../../results/verdict.ts';
 
 /** The maximum number of operations in a table or timeline. */
@@ -19,15 +19,15 @@ const ROWS_MAX = 24;
 const LAST_PLACED_MAX = 5;
 
 /** A failed key and the history files that were written for it. */
-export interface FailureParts {
+export interface ExplainedFailure {
   readonly failure: ReportedFailure;
   /** The description and name of each file, which `gong check` can read. */
   readonly histories: readonly { readonly what: string; readonly file: string }[];
 }
 
-export interface ExplainParts {
+export interface ExplainDocumentOptions {
   readonly verdict: JudgeVerdict;
-  readonly failures: readonly FailureParts[];
+  readonly failures: readonly ExplainedFailure[];
   readonly plantedBug?: string | undefined;
   /** The prefix of the image files: `explain` gives `explain-1.svg`. */
   readonly stem: string;
@@ -45,15 +45,16 @@ export interface ExplainFile {
  *
  * @returns the Markdown file, followed by the images
  */
-export function explainDocument(parts: ExplainParts): readonly ExplainFile[] {
-  const { verdict, failures, plantedBug, stem } = parts;
+export function explainDocument(options: ExplainDocumentOptions): readonly ExplainFile[] {
+  const { verdict, failures, plantedBug, stem } = options;
   const pictures: ExplainFile[] = [];
   const lines = ['# Why this history is not linearizable', ''];
-  if (plantedBug !== undefined) lines.push(`**${plain(describePlantedBug(plantedBug))}.**`, '');
+  if (plantedBug !== undefined)
+    lines.push(`**${escapeMarkdown(describePlantedBug(plantedBug))}.**`, '');
   lines.push(...counts(verdict));
   for (const failure of failures) {
     const name = `${stem}-${pictures.length + 1}.svg`;
-    const picture = pictureOf(failure, plantedBug);
+    const picture = renderImage(failure, plantedBug);
     if (picture !== undefined) pictures.push({ name, text: picture });
     lines.push('', ...section(failure, verdict.model, picture === undefined ? undefined : name));
   }
@@ -66,20 +67,23 @@ function counts(verdict: JudgeVerdict): readonly string[] {
   const { keys, stale } = verdict;
   const failed = `${keys.invalid} of ${plural(keys.total, 'key')}`;
   const lines = [
-    `Model ${plain(verdict.model)}: ${failed} failed; ${verdict.completed} operations ` +
+    `Model ${escapeMarkdown(verdict.model)}: ${failed} failed; ${verdict.completed} operations ` +
       `completed, ${verdict.crashed} with unknown outcome.`,
   ];
   if (stale.worst !== null) {
     const what = stale.total === 1 ? 'Stale read' : `Stalest of ${stale.total} stale reads`;
-    lines.push('', `${what}: ${plain(stale.worst.sentence)}.`);
+    lines.push('', `${what}: ${escapeMarkdown(stale.worst.sentence)}.`);
   }
   return lines;
 }
 
-function pictureOf({ failure }: FailureParts, plantedBug: string | undefined): string | undefined {
-  const drawn = drawnOf(failure.counterexample);
+function renderImage(
+  { failure }: ExplainedFailure,
+  plantedBug: string | undefined,
+): string | undefined {
+  const drawn = selectDrawnOperations(failure.counterexample);
   if (drawn === undefined) return undefined;
-  const timeline = timelineOf(drawn, failure.couldNotPlace.id);
+  const timeline = buildTimeline(drawn, failure.couldNotPlace.id);
   const key = failure.key === null ? '' : `key ${failure.key}: `;
   const strong = failure.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
   const count = plural(strong ?? 0, 'operation');
@@ -88,9 +92,9 @@ function pictureOf({ failure }: FailureParts, plantedBug: string | undefined): s
 }
 
 /** Selects the operations to draw. If there are too many, only those of the proof are kept. */
-function drawnOf(
+function selectDrawnOperations(
   counterexample: ReportedCounterexample | null | undefined,
-): readonly ReportedPart[] | undefined {
+): readonly CounterexampleOperation[] | undefined {
   if (counterexample === null || counterexample === undefined) return undefined;
   const { operations } = counterexample;
   if (operations.length <= ROWS_MAX) return operations;
@@ -99,34 +103,37 @@ function drawnOf(
 }
 
 function section(
-  { failure, histories }: FailureParts,
+  { failure, histories }: ExplainedFailure,
   model: string,
   picture: string | undefined,
 ): readonly string[] {
   const lines = [
-    failure.key === null ? '## Violation' : `## Key ${plain(failure.key)}`,
+    failure.key === null ? '## Violation' : `## Key ${escapeMarkdown(failure.key)}`,
     '',
-    `${plain(failure.sentence)}.`,
+    `${escapeMarkdown(failure.sentence)}.`,
   ];
   const { counterexample } = failure;
-  const drawn = drawnOf(counterexample);
+  const drawn = selectDrawnOperations(counterexample);
   if (counterexample === null || counterexample === undefined || drawn === undefined) {
     lines.push('', 'No counterexample small enough to show was found within the budget.');
   } else {
-    lines.push('', ...meaning(counterexample, drawn.length));
-    const timeline = timelineOf(drawn, failure.couldNotPlace.id);
+    lines.push('', ...describeCounterexample(counterexample, drawn.length));
+    const timeline = buildTimeline(drawn, failure.couldNotPlace.id);
     if (picture !== undefined) lines.push('', `![Timeline](${picture})`);
-    lines.push('', ...fenced(timelineText(timeline)));
+    lines.push('', ...codeBlock(timelineText(timeline)));
     lines.push('', ...rows(drawn, failure.couldNotPlace));
   }
-  lines.push('', ...place(failure));
+  lines.push('', ...describeFailurePoint(failure));
   for (const fault of failure.duringFaults) {
-    lines.push('', `Active fault: ${plain(describeFaultInForce(fault, failure.instantForm))}.`);
+    lines.push(
+      '',
+      `Active fault: ${escapeMarkdown(describeActiveFault(fault, failure.instantForm))}.`,
+    );
   }
   if (histories.length > 0) {
     lines.push('', 'To check it again:', '');
     lines.push(
-      ...fenced(
+      ...codeBlock(
         histories.map(({ file, what }) => `gong check --model ${model} ${file}   # ${what}`),
       ),
     );
@@ -135,7 +142,7 @@ function section(
 }
 
 /** Explains what a counterexample proves and how to read its timeline. */
-function meaning(
+function describeCounterexample(
   { isMinimal, before, operations }: ReportedCounterexample,
   drawn: number,
 ): readonly string[] {
@@ -143,10 +150,10 @@ function meaning(
   const strong = operations.length - weak;
   const crashed = operations.filter(({ outcome }) => outcome === 'info').length;
   const own = operations.some(({ isOwn }) => isOwn);
-  const sentences = [
+  const statements = [
     before === null
       ? undefined
-      : `Every linearization of the earlier history leaves ${plain(before)}.`,
+      : `Every linearization of the earlier history leaves ${escapeMarkdown(before)}.`,
     strong === 1
       ? 'This operation cannot be linearized, regardless of the outcome of all others.'
       : `These ${strong} operations cannot be linearized, regardless of the outcome of all others.`,
@@ -168,14 +175,17 @@ function meaning(
         : `The last ${drawn} are shown.`
       : undefined,
   ];
-  return [sentences.filter((sentence) => sentence !== undefined).join(' ')];
+  return [statements.filter((statement) => statement !== undefined).join(' ')];
 }
 
-function rows(operations: readonly ReportedPart[], culprit: ReportedOperation): readonly string[] {
-  const instants = instantsText(
+function rows(
+  operations: readonly CounterexampleOperation[],
+  culprit: ReportedOperation,
+): readonly string[] {
+  const instants = formatTimestamps(
     operations.flatMap((each) => [beginOf(each), endOf(each) ?? beginOf(each)]),
   );
-  return table(
+  return markdownTable(
     ['operation', '#', 'process', 'node', 'from', 'to', 'line', 'role'],
     operations.map((operation, i) => {
       const { description, isOwn, invokeTime } = operation;
@@ -194,7 +204,10 @@ function rows(operations: readonly ReportedPart[], culprit: ReportedOperation): 
   );
 }
 
-function roleOf({ id, outcome, isWeak, isOwn }: ReportedPart, culprit: ReportedOperation): string {
+function roleOf(
+  { id, outcome, isWeak, isOwn }: CounterexampleOperation,
+  culprit: ReportedOperation,
+): string {
   if (isOwn) return 'earlier history';
   if (isWeak) return outcome === 'ok' ? 'done, result not needed' : 'outcome unknown';
   return id === culprit.id ? 'done, cannot be linearized' : 'done';
@@ -202,7 +215,7 @@ function roleOf({ id, outcome, isWeak, isOwn }: ReportedPart, culprit: ReportedO
 
 /** Omits the word "process", because the column header has it. */
 function processCell(operation: ReportedOperation): string {
-  return processOf(operation).replace(/^process /, '');
+  return formatProcess(operation).replace(/^process /, '');
 }
 
 function nodeOf({ node, servedBy }: ReportedOperation): string {
@@ -211,15 +224,19 @@ function nodeOf({ node, servedBy }: ReportedOperation): string {
 }
 
 /** Describes the point at which the history stops being linearizable. */
-function place({ couldNotPlace, stuck, instantForm }: ReportedFailure): readonly string[] {
+function describeFailurePoint({
+  couldNotPlace,
+  stuck,
+  instantForm,
+}: ReportedFailure): readonly string[] {
   const where = stuck.isExact
     ? 'The history is linearizable up to this operation, which cannot be linearized:'
     : 'The history is not linearizable at this operation. The budget ran out, so an earlier ' +
       'operation may already fail:';
-  const lines = [where, '', `- ${plain(describeOperation(couldNotPlace, instantForm))}`];
-  if (stuck.note !== null) lines.push(`- ${plain(stuck.note)}`);
+  const lines = [where, '', `- ${escapeMarkdown(describeOperation(couldNotPlace, instantForm))}`];
+  if (stuck.note !== null) lines.push(`- ${escapeMarkdown(stuck.note)}`);
   if (stuck.placed > 0) {
-    const rejected = stuck.rejection === null ? '' : `: ${plain(stuck.rejection)}`;
+    const rejected = stuck.rejection === null ? '' : `: ${escapeMarkdown(stuck.rejection)}`;
     lines.push(`- after a valid linearization of ${plural(stuck.placed, 'operation')}${rejected}`);
   }
   const last = stuck.lastPlaced.slice(-LAST_PLACED_MAX);
@@ -228,7 +245,7 @@ function place({ couldNotPlace, stuck, instantForm }: ReportedFailure): readonly
       '',
       'That linearization ends with:',
       '',
-      ...last.map((each) => `- ${plain(describeOperation(each, instantForm))}`),
+      ...last.map((each) => `- ${escapeMarkdown(describeOperation(each, instantForm))}`),
     );
   }
   return lines;

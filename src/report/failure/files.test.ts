@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
-import { NASTY, sampleRun } from '../testing/sample-run.ts';
+import { HOSTILE_TEXT, sampleRun } from '../testing/sample-run.ts';
 import { explainFile, writeFailure } from './files.ts';
 
 test('failure/ contains the history of each failed key, which includes the faults and fails on its own', async () => {
@@ -40,7 +40,7 @@ test('the written counterexample is minimal and fails when checked on its own', 
 });
 
 test('the explanation of a history file goes to the given directory, and its images contain no script', async () => {
-  using run = await sampleRun({ isStale: true, key: NASTY });
+  using run = await sampleRun({ isStale: true, key: HOSTILE_TEXT });
   const { verdict } = await judgeFile(run.paths.history);
   const directory = join(run.paths.root, 'here');
   const written = await explainFile(run.paths.history, verdict, { directory, stem: 'explain' });
@@ -62,7 +62,7 @@ test('the explanation of a history file goes to the given directory, and its ima
 });
 
 test('writing failure/ twice produces identical files', async () => {
-  using run = await sampleRun({ isStale: true, key: NASTY });
+  using run = await sampleRun({ isStale: true, key: HOSTILE_TEXT });
   const { verdict } = await judgeFile(run.paths.history, { now: () => 0 });
   const read = (): readonly string[] =>
     readdirSync(run.paths.failureDir)

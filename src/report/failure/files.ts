@@ -1,16 +1,16 @@
 import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
-import { historyEvents } from '../../analysis/histories/events.ts';
-import { type Reading } from '../../analysis/histories/read.ts';
+import { streamHistoryEvents } from '../../analysis/histories/events.ts';
+import { type HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
-import { explainDocument, type FailureParts } from '../index.ts';
+import { explainDocument, type ExplainedFailure } from '../index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { writeWhole } from '../../results/whole-file.ts';
-import { cannotWrite } from '../../results/write-error.ts';
+import { writeAtomically } from '../../results/atomic-file.ts';
+import { writeError } from '../../results/write-error.ts';
 import { MinimalHistory } from './minimal-history.ts';
 import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/markdown.ts';
@@ -38,13 +38,13 @@ export async function writeFailure(
 ): Promise<void> {
   await makeDirectory(paths.failureDir);
   if (verdict.transactions !== undefined) {
-    return writeWhole(
+    return writeAtomically(
       path.join(paths.failureDir, 'explain.md'),
       isolationMarkdown(verdict.transactions),
     );
   }
   const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
-  const names = namesOf(failures.map(({ key }) => key));
+  const names = assignFileNames(failures.map(({ key }) => key));
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
   const files = (await writeHistories(paths, names, minimal, signal)) ? names : new Map();
   await writeExplanation(paths.failureDir, 'explain', { verdict, failures, minimal, files });
@@ -68,14 +68,14 @@ export async function explainFile(
   }: {
     readonly directory: string;
     readonly stem: string;
-    readonly reading?: Reading | undefined;
+    readonly reading?: HistoryReadSettings | undefined;
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<string> {
   await makeDirectory(directory);
   const file = path.join(directory, `${stem}.md`);
   if (verdict.transactions !== undefined) {
-    await writeWhole(file, isolationMarkdown(verdict.transactions));
+    await writeAtomically(file, isolationMarkdown(verdict.transactions));
     return file;
   }
   const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
@@ -83,10 +83,10 @@ export async function explainFile(
   // A pipe cannot be read again, and the ids of a rearranged history are not positions in the file.
   if (history !== STANDARD_INPUT && verdict.isRearranged !== true) {
     let chunks = 0;
-    for await (const events of chunksOf(history, reading)) {
+    for await (const events of readEventChunks(history, reading)) {
       for (const event of events) for (const each of minimal) each.add(event);
       if (signal?.aborted === true) break;
-      if (++chunks === CHUNKS_MAX || minimal.every(({ isWhole }) => isWhole)) break;
+      if (++chunks === CHUNKS_MAX || minimal.every(({ isComplete }) => isComplete)) break;
     }
   }
   await writeExplanation(directory, stem, { verdict, failures, minimal, files: new Map() });
@@ -96,14 +96,14 @@ export async function explainFile(
 /** @throws UserError (`infrastructure`, GONG-E041) */
 export async function makeDirectory(directory: string, fix?: string): Promise<void> {
   await makeDirectories(directory).catch((cause: unknown) => {
-    throw cannotWrite(directory, cause, fix);
+    throw writeError(directory, cause, fix);
   });
 }
 
 async function writeExplanation(
   directory: string,
   stem: string,
-  parts: {
+  options: {
     readonly verdict: JudgeVerdict;
     readonly failures: readonly ReportedFailure[];
     readonly minimal: readonly MinimalHistory[];
@@ -111,14 +111,14 @@ async function writeExplanation(
     readonly files: ReadonlyMap<string | null, string>;
   },
 ): Promise<void> {
-  const { verdict, failures, minimal, files } = parts;
-  const explained: FailureParts[] = [];
+  const { verdict, failures, minimal, files } = options;
+  const explained: ExplainedFailure[] = [];
   for (const [i, failure] of failures.entries()) {
     const lines = minimal[i]?.lines ?? [];
     const histories: { what: string; file: string }[] = [];
     const file = `${stem}-${i + 1}.jsonl`;
     if (lines.length > 0) {
-      await writeWhole(path.join(directory, file), lines.join(''));
+      await writeAtomically(path.join(directory, file), lines.join(''));
       histories.push({ what: 'the counterexample', file });
     }
     const whole = files.get(failure.key);
@@ -132,7 +132,7 @@ async function writeExplanation(
     plantedBug,
     stem,
   })) {
-    await writeWhole(path.join(directory, name), text);
+    await writeAtomically(path.join(directory, name), text);
   }
 }
 
@@ -144,10 +144,10 @@ async function writeHistories(
   signal: AbortSignal | undefined,
 ): Promise<boolean> {
   const extracts = new Map(
-    [...files].map(([key, name]) => [key, new Extract(path.join(failureDir, name))]),
+    [...files].map(([key, name]) => [key, new KeyHistoryWriter(path.join(failureDir, name))]),
   );
   try {
-    for await (const events of chunksOf(history)) {
+    for await (const events of readEventChunks(history)) {
       signal?.throwIfAborted();
       for (const event of events) {
         for (const each of minimal) each.add(event);
@@ -166,12 +166,12 @@ async function writeHistories(
 }
 
 /** Yields the events up to the first malformed line, which the check never reached. */
-async function* chunksOf(
+async function* readEventChunks(
   history: string,
-  reading?: Reading,
+  reading?: HistoryReadSettings,
 ): AsyncGenerator<readonly HistoryEvent[]> {
   try {
-    yield* historyEvents(history, reading);
+    yield* streamHistoryEvents(history, reading);
   } catch (error) {
     const isMalformed = error instanceof UserError && /E10[23]$/.test(error.code);
     if (!isMalformed) throw error;
@@ -179,7 +179,7 @@ async function* chunksOf(
 }
 
 /** Writes the history of one key with renumbered events. */
-class Extract {
+class KeyHistoryWriter {
   readonly #path: string;
   readonly #writer: LineWriter;
   #index = 0;
@@ -208,7 +208,7 @@ class Extract {
   }
 }
 
-function namesOf(keys: readonly (string | null)[]): ReadonlyMap<string | null, string> {
+function assignFileNames(keys: readonly (string | null)[]): ReadonlyMap<string | null, string> {
   const names = new Map<string | null, string>();
   const taken = new Set<string>();
   for (const key of keys) {

@@ -1,6 +1,6 @@
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
-import type { ReportedFailure, ReportedPart } from '../../results/verdict.ts';
-import { plantedBugIn } from '../../results/planted-bug.ts';
+import type { ReportedFailure, CounterexampleOperation } from '../../results/verdict.ts';
+import { findPlantedBug } from '../../results/planted-bug.ts';
 
 /** A process id far above those of any real history. */
 const FRESH_PROCESS = 1_000_000_000;
@@ -11,7 +11,7 @@ const FRESH_PROCESS = 1_000_000_000;
  * verdict.
  */
 export class MinimalHistory {
-  readonly #parts: readonly ReportedPart[];
+  readonly #parts: readonly CounterexampleOperation[];
   /** The positions of the original events that the counterexample contains. */
   readonly #wanted: ReadonlySet<number | null>;
   readonly #originals = new Map<number, HistoryEvent>();
@@ -26,16 +26,16 @@ export class MinimalHistory {
 
   /** The name of the planted bug, once its event was added. */
   get plantedBug(): string | undefined {
-    return this.#mark === undefined ? undefined : plantedBugIn(this.#mark);
+    return this.#mark === undefined ? undefined : findPlantedBug(this.#mark);
   }
 
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.#originals.size === this.#wanted.size;
   }
 
   /** Takes the next event of the full history. */
   add(event: HistoryEvent): void {
-    if (plantedBugIn(event) !== undefined) this.#mark = event;
+    if (findPlantedBug(event) !== undefined) this.#mark = event;
     if (this.#wanted.has(event.index)) this.#originals.set(event.index, event);
   }
 
@@ -43,8 +43,8 @@ export class MinimalHistory {
   get lines(): readonly string[] {
     const events = this.#parts.flatMap((part) => {
       const process = this.#processOf(part);
-      const isOriginal = this.isWhole && !part.isOwn;
-      return eventsOf(part).map((event) => ({
+      const isOriginal = this.isComplete && !part.isOwn;
+      return toEvents(part).map((event) => ({
         ...((isOriginal ? this.#originals.get(event.index) : undefined) ?? event),
         process,
       }));
@@ -65,9 +65,9 @@ export class MinimalHistory {
    * Keeps the process where possible, because it may own a lock. An operation without a completion
    * retires its process, and the dequeues of one drain may overlap, so these may need a new one.
    */
-  #processOf(part: ReportedPart): number {
+  #processOf(part: CounterexampleOperation): number {
     const { id, process, returnIndex } = part;
-    const conflicts = (other: ReportedPart): boolean => {
+    const conflicts = (other: CounterexampleOperation): boolean => {
       if (other === part || other.process !== process) return false;
       if (returnIndex === null) return id < (other.returnIndex ?? other.id);
       return other.returnIndex !== null && id < other.returnIndex && other.id < returnIndex;
@@ -78,7 +78,7 @@ export class MinimalHistory {
 }
 
 /** Reconstructs the events of an operation from the verdict, at their positions in the history. */
-function eventsOf(part: ReportedPart): readonly HistoryEvent[] {
+function toEvents(part: CounterexampleOperation): readonly HistoryEvent[] {
   const { id, process, f, key, input, output, applied, node, servedBy, returnIndex } = part;
   const common = { process, f, ...(key !== null && { key }), ...(node !== null && { node }) };
   const time = part.invokeTime ?? 0;

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Timeline } from './timeline.ts';
 import { timelineSvg } from './timeline-svg.ts';
-import type { ReportedPart } from '../../results/verdict.ts';
+import type { CounterexampleOperation } from '../../results/verdict.ts';
 
 test('an SVG timeline label fits inside its bar in the widest supported font', () => {
-  const operation = (value: string): ReportedPart => ({
+  const operation = (value: string): CounterexampleOperation => ({
     id: 0,
     line: 1,
     outcome: 'ok',
@@ -32,7 +32,7 @@ test('an SVG timeline label fits inside its bar in the widest supported font', (
   }));
   const timeline: Timeline = {
     lanes: [{ title: 'process 0', bars }],
-    instants: [0, 1, 2, 3, 4, 5],
+    timestamps: [0, 1, 2, 3, 4, 5],
   };
   const picture = timelineSvg(timeline, 'key k');
   const drawn = picture.matchAll(/width="(\d+)" height="22".*\n\s*<text.*?>(.*)<\/text>/g);

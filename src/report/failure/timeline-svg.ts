@@ -1,16 +1,16 @@
-import { instantsText, labelOf, type Bar, type Instant, type Timeline } from './timeline.ts';
-import { printable, shortened } from '../markdown.ts';
+import { formatTimestamps, labelOf, type Bar, type Timestamp, type Timeline } from './timeline.ts';
+import { sanitizeLine, truncate } from '../markdown.ts';
 import { writeXml, type XmlElement } from '../xml.ts';
 
 const MARGIN = 16;
 const LANE_HEIGHT = 44;
 const BAR_HEIGHT = 22;
 /** The width of one character at 12 px in the widest of the listed fonts. */
-const CHARACTER = 7.25;
+const CHARACTER_WIDTH = 7.25;
 const GAP_MIN = 34;
 const AXIS_HEIGHT = 84;
 /** The space that the rotated timestamp of the last event needs. */
-const LAST_INSTANT = 66;
+const LAST_TIMESTAMP_WIDTH = 66;
 const LABEL_MAX = 40;
 
 const COLOURS = {
@@ -31,23 +31,23 @@ const COLOURS = {
  * Events are evenly spaced, with their timestamps below.
  */
 export function timelineSvg(timeline: Timeline, title: string): string {
-  const { lanes, instants } = timeline;
-  const titles = Math.max(...lanes.map((lane) => lane.title.length)) * CHARACTER;
+  const { lanes, timestamps } = timeline;
+  const titles = Math.max(...lanes.map((lane) => lane.title.length)) * CHARACTER_WIDTH;
   const left = MARGIN + Math.ceil(titles) + 14;
-  const places = placesOf(timeline, left);
-  const last = places.at(-1) ?? left;
-  const openRoom = Math.max(
+  const xs = layoutEvents(timeline, left);
+  const last = xs.at(-1) ?? left;
+  const openWidth = Math.max(
     0,
     ...lanes.flatMap(({ bars }) =>
       bars
         .filter(({ end }) => end === undefined)
-        .map((bar) => (places[bar.begin] ?? left) + widthOf(bar) - last),
+        .map((bar) => (xs[bar.begin] ?? left) + widthOf(bar) - last),
     ),
   );
-  const right = last + Math.max(24, openRoom);
-  const legend = legendOf(lanes.flatMap(({ bars }) => bars));
-  const texts = Math.max(title.length, legend.length) * CHARACTER;
-  const width = Math.ceil(Math.max(right, last + LAST_INSTANT, MARGIN + texts) + MARGIN);
+  const right = last + Math.max(24, openWidth);
+  const legend = formatLegend(lanes.flatMap(({ bars }) => bars));
+  const texts = Math.max(title.length, legend.length) * CHARACTER_WIDTH;
+  const width = Math.ceil(Math.max(right, last + LAST_TIMESTAMP_WIDTH, MARGIN + texts) + MARGIN);
   const top = MARGIN + 24;
   const bottom = top + lanes.length * LANE_HEIGHT;
   const height = bottom + AXIS_HEIGHT;
@@ -63,25 +63,25 @@ export function timelineSvg(timeline: Timeline, title: string): string {
       role: 'img',
     },
     children: [
-      { name: 'title', text: printable(title) },
+      { name: 'title', text: sanitizeLine(title) },
       { name: 'defs', children: [hatch()] },
       rectangle({ x: 0, y: 0, width, height, fill: '#ffffff' }),
       text({ x: MARGIN, y: MARGIN + 10, fill: COLOURS.text, 'font-weight': 600 }, title),
-      ...places.map((x) => rule(x, top, bottom)),
+      ...xs.map((x) => rule(x, top, bottom)),
       ...lanes.flatMap((lane, i) => {
         const y = top + i * LANE_HEIGHT;
         return [
           text({ x: MARGIN, y: y + 26, fill: COLOURS.faint }, lane.title),
-          ...lane.bars.flatMap((bar) => barOf(bar, places, y + 11, right)),
+          ...lane.bars.flatMap((bar) => renderBar(bar, xs, y + 11, right)),
         ];
       }),
-      ...axis(instants, places, bottom),
+      ...axis(timestamps, xs, bottom),
       text({ x: MARGIN, y: height - 10, fill: COLOURS.faint, 'font-size': 11 }, legend),
     ],
   });
 }
 
-function legendOf(bars: readonly Bar[]): string {
+function formatLegend(bars: readonly Bar[]): string {
   const parts = ['events in order, not to scale'];
   if (bars.some(({ isCulprit }) => isCulprit)) parts.push('red: cannot be linearized');
   if (
@@ -95,34 +95,34 @@ function legendOf(bars: readonly Bar[]): string {
 }
 
 /** Returns the x coordinate of each event, so that every bar fits its label. */
-function placesOf({ lanes, instants }: Timeline, left: number): readonly number[] {
+function layoutEvents({ lanes, timestamps }: Timeline, left: number): readonly number[] {
   const ending = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
-  const places: number[] = [];
-  for (let place = 0; place < instants.length; place++) {
-    const before = places.at(-1);
-    const bar = ending.get(place);
-    const room = bar === undefined ? 0 : (places[bar.begin] ?? left) + widthOf(bar);
-    places.push(Math.max(before === undefined ? left : before + GAP_MIN, room));
+  const xs: number[] = [];
+  for (let position = 0; position < timestamps.length; position++) {
+    const before = xs.at(-1);
+    const bar = ending.get(position);
+    const minX = bar === undefined ? 0 : (xs[bar.begin] ?? left) + widthOf(bar);
+    xs.push(Math.max(before === undefined ? left : before + GAP_MIN, minX));
   }
-  return places;
+  return xs;
 }
 
 function widthOf(bar: Bar): number {
-  return Math.ceil(shown(bar).length * CHARACTER) + 16;
+  return Math.ceil(barLabel(bar).length * CHARACTER_WIDTH) + 16;
 }
 
-function shown(bar: Bar): string {
-  return shortened(printable(labelOf(bar)), LABEL_MAX);
+function barLabel(bar: Bar): string {
+  return truncate(sanitizeLine(labelOf(bar)), LABEL_MAX);
 }
 
-function barOf(
+function renderBar(
   bar: Bar,
-  places: readonly number[],
+  xs: readonly number[],
   y: number,
   right: number,
 ): readonly XmlElement[] {
-  const x = places[bar.begin] ?? 0;
-  const end = bar.end === undefined ? right : (places[bar.end] ?? right);
+  const x = xs[bar.begin] ?? 0;
+  const end = bar.end === undefined ? right : (xs[bar.end] ?? right);
   const colours = bar.operation.isOwn
     ? { fill: COLOURS.own, stroke: COLOURS.faint }
     : bar.isCulprit
@@ -139,18 +139,18 @@ function barOf(
       'stroke-width': bar.isCulprit ? 2 : 1,
       ...(bar.end === undefined ? open : colours),
     }),
-    text({ x: x + 8, y: y + 15, fill: COLOURS.text }, shown(bar)),
+    text({ x: x + 8, y: y + 15, fill: COLOURS.text }, barLabel(bar)),
   ];
 }
 
 /** Renders the timestamps below their events, rotated so that they do not overlap. */
 function axis(
-  instants: readonly (Instant | undefined)[],
-  places: readonly number[],
+  instants: readonly (Timestamp | undefined)[],
+  xs: readonly number[],
   y: number,
 ): readonly XmlElement[] {
-  return instantsText(instants).map((instant, i) => {
-    const x = places[i] ?? 0;
+  return formatTimestamps(instants).map((instant, i) => {
+    const x = xs[i] ?? 0;
     const at = `${x + 4},${y + 12}`;
     return text(
       {
@@ -194,5 +194,5 @@ function rectangle(attributes: NonNullable<XmlElement['attributes']>): XmlElemen
 }
 
 function text(attributes: NonNullable<XmlElement['attributes']>, content: string): XmlElement {
-  return { name: 'text', attributes, text: printable(content) };
+  return { name: 'text', attributes, text: sanitizeLine(content) };
 }

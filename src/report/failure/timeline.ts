@@ -1,11 +1,11 @@
 import type { InstantForm } from '../../../checker/index.ts';
-import { formatInstant } from '../../lib/duration.ts';
-import { processOf } from '../../results/operation-text.ts';
-import type { ReportedOperation, ReportedPart } from '../../results/verdict.ts';
+import { formatTimestamp } from '../../lib/duration.ts';
+import { formatProcess } from '../../results/operation-text.ts';
+import type { ReportedOperation, CounterexampleOperation } from '../../results/verdict.ts';
 
 /** One operation of a timeline, positioned by event order. */
 export interface Bar {
-  readonly operation: ReportedPart;
+  readonly operation: CounterexampleOperation;
   /** The operation's number in the table, from 1. */
   readonly number: number;
   /** The position of the invocation among the drawn events, from 0. */
@@ -26,11 +26,11 @@ export interface Lane {
 export interface Timeline {
   readonly lanes: readonly Lane[];
   /** The timestamp of each drawn event; undefined for synthetic events. */
-  readonly instants: readonly (Instant | undefined)[];
+  readonly timestamps: readonly (Timestamp | undefined)[];
 }
 
 /** Nanoseconds since the start of the run, or a label such as `line 7` if the file has no times. */
-export type Instant = number | string;
+export type Timestamp = number | string;
 
 /**
  * Lays out a counterexample with one lane per process and the synthetic operation first. A process
@@ -39,7 +39,10 @@ export type Instant = number | string;
  *
  * @param culprit - the id of the operation that cannot be linearized
  */
-export function timelineOf(operations: readonly ReportedPart[], culprit: number): Timeline {
+export function buildTimeline(
+  operations: readonly CounterexampleOperation[],
+  culprit: number,
+): Timeline {
   const events = operations
     .flatMap((operation, i) => {
       const begin = { i, time: beginOf(operation), position: operation.id, isEnd: false };
@@ -50,7 +53,7 @@ export function timelineOf(operations: readonly ReportedPart[], culprit: number)
     .toSorted((a, b) => a.position - b.position);
   const begins = new Map<number, number>();
   const completes = new Map<number, number>();
-  for (const [place, { i, isEnd }] of events.entries()) (isEnd ? completes : begins).set(i, place);
+  for (const [slot, { i, isEnd }] of events.entries()) (isEnd ? completes : begins).set(i, slot);
   const lanes: { readonly title: string; readonly bars: Bar[] }[] = [];
   for (const [i, operation] of operations.entries()) {
     const title = laneOf(operation);
@@ -69,21 +72,21 @@ export function timelineOf(operations: readonly ReportedPart[], culprit: number)
   }
   return {
     lanes,
-    instants: events.map(({ time, i }) => (operations[i]?.isOwn === true ? undefined : time)),
+    timestamps: events.map(({ time, i }) => (operations[i]?.isOwn === true ? undefined : time)),
   };
 }
 
-export function beginOf(operation: ReportedOperation): Instant {
+export function beginOf(operation: ReportedOperation): Timestamp {
   return operation.invokeTime ?? `line ${operation.line}`;
 }
 
 /** Returns undefined if the operation never completed. */
-export function endOf({ returnTime, returnLine }: ReportedOperation): Instant | undefined {
+export function endOf({ returnTime, returnLine }: ReportedOperation): Timestamp | undefined {
   return returnTime ?? (returnLine === undefined ? undefined : `line ${returnLine}`);
 }
 
-function laneOf(operation: ReportedPart): string {
-  return operation.isOwn ? 'before' : processOf(operation);
+function laneOf(operation: CounterexampleOperation): string {
+  return operation.isOwn ? 'before' : formatProcess(operation);
 }
 
 /** Returns the label of a bar: the call and its result, without the key that all bars share. */
@@ -93,14 +96,16 @@ export function labelOf({ operation }: Bar): string {
 }
 
 /** Formats timestamps as `0.010 s`, with more digits if needed to distinguish them. */
-export function instantsText(instants: readonly (Instant | undefined)[]): readonly string[] {
-  const isEarly = instants.every((instant) => typeof instant !== 'number' || instant < 1e6);
+export function formatTimestamps(
+  timestamps: readonly (Timestamp | undefined)[],
+): readonly string[] {
+  const isEarly = timestamps.every((timestamp) => typeof timestamp !== 'number' || timestamp < 1e6);
   const forms: readonly InstantForm[] = isEarly ? [3, 'µs', 'ns'] : [3, 6, 9];
-  const different = new Set(instants).size;
+  const different = new Set(timestamps).size;
   let texts: readonly string[] = [];
   for (const form of forms) {
-    texts = instants.map((instant) =>
-      typeof instant === 'number' ? formatInstant(instant, form) : (instant ?? ''),
+    texts = timestamps.map((timestamp) =>
+      typeof timestamp === 'number' ? formatTimestamp(timestamp, form) : (timestamp ?? ''),
     );
     if (new Set(texts).size === different) break;
   }

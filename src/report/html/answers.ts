@@ -1,52 +1,52 @@
 import type { Answer } from '../browser/data.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
-import { processOf } from '../../results/operation-text.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
+import { formatProcess } from '../../results/operation-text.ts';
 import {
   type Culprit,
-  culprits,
+  findCulprits,
   type JudgeVerdict,
   type ReportedOperation,
   type ReportedStaleRead,
   worstStaleRead,
 } from '../../results/verdict.ts';
-import { commandOf, withoutFaults } from '../command-line.ts';
+import { formatRunCommand, withoutFaults } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
-import { describeFaultInForce } from '../text/faults.ts';
-import { told } from './texts.ts';
+import { describeActiveFault } from '../text/faults.ts';
+import { displayText } from './texts.ts';
 
-const NODES_TOLD_MAX = 8;
+const NODES_LISTED_MAX = 8;
 
 /**
  * Answers the five standard questions about a violation from the recorded evidence.
  *
  * @param fateOfMissedWrite - whether other operations saw the write that the stalest read missed
  */
-export function answersOf(
+export function buildAnswers(
   { verdict, manifest, faults }: RunRecord,
   fateOfMissedWrite: string | undefined,
 ): readonly Answer[] {
   if (verdict === undefined) return [];
-  const all = culprits(verdict);
+  const all = findCulprits(verdict);
   const [first] = all;
   if (first === undefined) return [];
   const hadFaults = faults.some(({ outcome }) => outcome === 'injected');
   const stale = worstStaleRead(verdict, first.key);
   const answers: Answer[] = [
-    lostWrite(first, stale, fateOfMissedWrite),
-    { question: 'Which node served it?', answer: servers(first, all) },
+    describeViolation(first, stale, fateOfMissedWrite),
+    { question: 'Which node served it?', answer: describeServers(first, all) },
     {
       question: 'Which faults were active?',
-      answer: [brokenThen(first)],
+      answer: [describeActiveFaults(first)],
       ...(first.faults.length === 0
         ? undefined
         : { more: { text: 'observed effects of each fault', href: '#faults' } }),
     },
     {
       question: 'Does it happen without the fault?',
-      answer: withoutFault(all, verdict, hadFaults),
+      answer: describeFaultDependence(all, verdict, hadFaults),
       ...(manifest === undefined || !hadFaults
         ? undefined
-        : { command: commandOf(withoutFaults(manifest)) }),
+        : { command: formatRunCommand(withoutFaults(manifest)) }),
     },
   ];
   if (manifest !== undefined) {
@@ -55,14 +55,17 @@ export function answersOf(
       answer: [
         'This command repeats the fault plan and the operations. Timing differs from run to run.',
       ],
-      command: commandOf(manifest),
+      command: formatRunCommand(manifest),
       more: { text: 'other commands', href: '#again' },
     });
   }
-  return answers.map((each) => ({ ...each, answer: each.answer.map((line) => told(line, 1_000)) }));
+  return answers.map((each) => ({
+    ...each,
+    answer: each.answer.map((line) => displayText(line, 1_000)),
+  }));
 }
 
-function lostWrite(
+function describeViolation(
   { operation, sentence }: Culprit,
   stale: ReportedStaleRead | undefined,
   fate: string | undefined,
@@ -71,31 +74,31 @@ function lostWrite(
   if (stale === undefined) {
     return {
       question: 'Which operation cannot be linearized?',
-      answer: [sentence, `${where(operation)}.`],
+      answer: [sentence, `${describeWithLine(operation)}.`],
       more,
     };
   }
   const { read, overwrittenBy: write, staleByNs } = stale;
   const late = staleByNs === null ? '' : `, ${formatDuration(staleByNs)} later`;
   const acknowledged =
-    write.returnTime === null ? '' : `, acknowledged at ${formatInstant(write.returnTime)}`;
+    write.returnTime === null ? '' : `, acknowledged at ${formatTimestamp(write.returnTime)}`;
   return {
     question: 'Which write was lost?',
     answer: [
-      `${where(write)}${acknowledged}.`,
-      `It was missing when ${processOf(read)} read${late}: ${read.description}, line ${read.line}.`,
+      `${describeWithLine(write)}${acknowledged}.`,
+      `It was missing when ${formatProcess(read)} read${late}: ${read.description}, line ${read.line}.`,
       ...(fate === undefined ? [] : [fate]),
     ],
     more,
   };
 }
 
-function where(operation: ReportedOperation): string {
+function describeWithLine(operation: ReportedOperation): string {
   const on = operation.node === null ? '' : ` on ${operation.node}`;
-  return `${operation.description}, by ${processOf(operation)}${on}, line ${operation.line}`;
+  return `${operation.description}, by ${formatProcess(operation)}${on}, line ${operation.line}`;
 }
 
-function servers(first: Culprit, all: readonly Culprit[]): readonly string[] {
+function describeServers(first: Culprit, all: readonly Culprit[]): readonly string[] {
   const { servedBy, node } = first.operation;
   const answer =
     servedBy !== null
@@ -108,18 +111,18 @@ function servers(first: Culprit, all: readonly Culprit[]): readonly string[] {
   const counts = [...Map.groupBy(all, (each) => each.node ?? '?')]
     .map(([name, { length }]) => ({ name, length }))
     .toSorted((a, b) => b.length - a.length);
-  const listed = counts.slice(0, NODES_TOLD_MAX).map(({ name, length }) => `${name} ${length}`);
+  const listed = counts.slice(0, NODES_LISTED_MAX).map(({ name, length }) => `${name} ${length}`);
   return [answer, `The ${all.length} failed keys by node: ${listed.join(', ')}.`];
 }
 
-function brokenThen({ faults, node }: Culprit): string {
+function describeActiveFaults({ faults, node }: Culprit): string {
   if (faults.length === 0) return 'No injected fault was active.';
   const isVictim = faults.some(({ victims }) => node !== null && victims.includes(node));
-  const text = faults.map((fault) => describeFaultInForce(fault)).join(' and ');
+  const text = faults.map((fault) => describeActiveFault(fault)).join(' and ');
   return `${text}${isVictim ? `; ${node} was affected` : ''}.`;
 }
 
-function withoutFault(
+function describeFaultDependence(
   all: readonly Culprit[],
   { keys }: JudgeVerdict,
   hadFaults: boolean,

@@ -1,28 +1,28 @@
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Charts, PageFault, Quantiles, Unavailable } from '../browser/data.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import {
   decodeCounts,
   mergeCounts,
   NO_COUNTS,
   quantileNs,
-} from '../../analysis/statistics/latency-cells.ts';
+} from '../../analysis/statistics/interval-histogram.ts';
 import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { RunRecord } from '../record.ts';
-import { describeFault, onVictims } from '../text/faults.ts';
-import { type FaultSpan, nameOf } from './fault-spans.ts';
+import { describeFault, formatVictims } from '../text/faults.ts';
+import { type FaultSpan, formatFaultName } from './fault-spans.ts';
 import type { HistoryPass } from './history-pass.ts';
 import { readLanes } from './lanes.ts';
-import { stalePointsOf } from './stale-reads.ts';
-import { told } from './texts.ts';
+import { buildStalePoints } from './stale-reads.ts';
+import { displayText } from './texts.ts';
 
 /** The colours for fault kinds that this version does not know. */
 const UNKNOWN_BAND = { light: '#57606a', dark: '#9da7b3' } as const;
 const FAULTS_MAX = 500;
 
 /** Builds the data of all charts; null if there is nothing to draw. */
-export async function chartsOf(
+export async function buildCharts(
   record: RunRecord,
   { cells, faults }: Pick<HistoryPass, 'cells' | 'faults'>,
   staleness: StalenessReport | undefined,
@@ -39,54 +39,56 @@ export async function chartsOf(
     ...drawn,
     startNs: isCounted ? Math.min(startNs, statistics.startNs) : startNs,
     endNs: isCounted ? Math.max(endNs, statistics.endNs) : endNs,
-    functions: drawn.functions.map((f) => told(f, 40)),
+    functions: drawn.functions.map((f) => displayText(f, 40)),
     nodes: lanes.map(({ node }) => node),
     // Fault records are written when a run ends. Until then, only the history has the times.
     faults:
-      record.faults.length > 0 ? faultsOf(record) : faults.map((span) => spanned(span, endNs)),
-    quantiles: statistics === undefined ? null : quantilesOf(statistics),
-    staleReads: staleness === undefined ? null : stalePointsOf(staleness),
+      record.faults.length > 0
+        ? toPageFaults(record)
+        : faults.map((span) => spanToPageFault(span, endNs)),
+    quantiles: statistics === undefined ? null : computeQuantiles(statistics),
+    staleReads: staleness === undefined ? null : buildStalePoints(staleness),
     lanes,
-    unavailable: statistics === undefined ? [] : unavailableOf(statistics),
+    unavailable: statistics === undefined ? [] : listUnavailability(statistics),
   };
 }
 
-function faultsOf({ faults }: RunRecord): readonly PageFault[] {
+function toPageFaults({ faults }: RunRecord): readonly PageFault[] {
   return faults.slice(0, FAULTS_MAX).flatMap((fault) => {
     if (fault.outcome !== 'injected') return [];
     const { light, dark } = nemeses.get(fault.kind)?.band ?? UNKNOWN_BAND;
     return {
       number: fault.fault + 1,
-      name: told(`${fault.kind}:${fault.shape}`, 80),
+      name: displayText(`${fault.kind}:${fault.shape}`, 80),
       victims: fault.victims,
       startNs: fault.startedNs,
       healNs: fault.healedNs,
-      evidence: told(describeFault(fault), 1_000),
+      evidence: displayText(describeFault(fault), 1_000),
       light,
       dark,
     };
   });
 }
 
-function spanned(span: FaultSpan, endNs: number): PageFault {
+function spanToPageFault(span: FaultSpan, endNs: number): PageFault {
   const { fault = 0, kind, shape, victims, beginNs, endNs: healNs } = span;
   const { light, dark } = nemeses.get(kind)?.band ?? UNKNOWN_BAND;
-  const name = told(nameOf(kind, shape), 80);
-  const until = healNs === null ? 'still active' : `until ${formatInstant(healNs)}`;
+  const name = displayText(formatFaultName(kind, shape), 80);
+  const until = healNs === null ? 'still active' : `until ${formatTimestamp(healNs)}`;
   return {
     number: fault + 1,
     name,
     victims,
     startNs: beginNs,
     healNs: healNs ?? Math.max(beginNs, endNs),
-    evidence: `fault ${fault + 1} ${name}${onVictims(victims)}, from ${formatInstant(beginNs)}, ${until}`,
+    evidence: `fault ${fault + 1} ${name}${formatVictims(victims)}, from ${formatTimestamp(beginNs)}, ${until}`,
     light,
     dark,
   };
 }
 
 /** Computes quantiles over all operations by merging the per-function series. */
-function quantilesOf({ series }: RunStatisticsSnapshot): Quantiles {
+function computeQuantiles({ series }: RunStatisticsSnapshot): Quantiles {
   const intervals = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
   const latencies = intervals.map(([, points]) => ({
     counts: points.map(({ histogram }) => decodeCounts(histogram)).reduce(mergeCounts, NO_COUNTS),
@@ -101,14 +103,16 @@ function quantilesOf({ series }: RunStatisticsSnapshot): Quantiles {
   };
 }
 
-function unavailableOf(statistics: RunStatisticsSnapshot): readonly Unavailable[] {
+function listUnavailability(statistics: RunStatisticsSnapshot): readonly Unavailable[] {
   // Runs of the first release did not record the windows.
   const windows = statistics.unavailabilityWindows?.all.windows ?? [];
   return windows.map(({ startNs, endNs, durationNs, fault }) => ({
     startNs,
     endNs,
     explanation:
-      `unavailable for ${formatDuration(durationNs)}, from ${formatInstant(startNs)}` +
-      (fault === null ? '' : `, ${fault.when} fault ${fault.fault + 1}, ${told(fault.name, 80)}`),
+      `unavailable for ${formatDuration(durationNs)}, from ${formatTimestamp(startNs)}` +
+      (fault === null
+        ? ''
+        : `, ${fault.when} fault ${fault.fault + 1}, ${displayText(fault.name, 80)}`),
   }));
 }

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { Violation } from '../browser/data.ts';
-import { told } from './texts.ts';
+import { displayText } from './texts.ts';
 
 /** The span from the start of a fault to its healing, as recorded in the history. */
 export interface FaultSpan {
@@ -33,7 +33,9 @@ export class FaultSpans {
         fault: number,
         kind: f,
         shape: typeof shape === 'string' ? shape : undefined,
-        victims: Array.isArray(victims) ? victims.map((victim) => told(String(victim), 40)) : [],
+        victims: Array.isArray(victims)
+          ? victims.map((victim) => displayText(String(victim), 40))
+          : [],
         begin: index,
         beginNs: time,
         end: null,
@@ -51,8 +53,11 @@ export class FaultSpans {
   /** Returns the faults in the form that the violation timeline uses. */
   named(): Violation['faults'] {
     return this.#spans.map(({ fault, kind, shape, victims, begin, end }) => ({
-      name: told(`${fault === undefined ? '' : `fault ${fault + 1}, `}${nameOf(kind, shape)}`, 80),
-      shortName: fault === undefined ? told(kind, 80) : `fault ${fault + 1}`,
+      name: displayText(
+        `${fault === undefined ? '' : `fault ${fault + 1}, `}${formatFaultName(kind, shape)}`,
+        80,
+      ),
+      shortName: fault === undefined ? displayText(kind, 80) : `fault ${fault + 1}`,
       victims,
       begin,
       end,
@@ -60,6 +65,6 @@ export class FaultSpans {
   }
 }
 
-export function nameOf(kind: string, shape: string | undefined): string {
+export function formatFaultName(kind: string, shape: string | undefined): string {
   return shape === undefined ? kind : `${kind}:${shape}`;
 }

@@ -1,29 +1,29 @@
 import { plural } from '../../lib/text.ts';
 import type { Finding } from '../browser/data.ts';
-import { crashesOf } from '../exit-of-node.ts';
+import { summarizeCrashes } from '../node-exit.ts';
 import { reportExpectations } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
 import { describeAnomaly } from '../text/anomalies.ts';
 import { describeThreshold, thresholdsOf } from '../thresholds.ts';
-import { told } from './texts.ts';
+import { displayText } from './texts.ts';
 import { keyName, listProblems } from '../text/run-details.ts';
 
 const LINES_MAX = 60;
 
 /** Lists the results of a run other than the verdict, with problems first. */
-export function findingsOf(record: RunRecord): readonly Finding[] {
+export function buildFindings(record: RunRecord): readonly Finding[] {
   const findings = [
     anomalies(record),
     crashes(record),
     gates(record),
     thresholds(record),
-    beside(record),
-    known(record),
+    otherProblems(record),
+    knownFailures(record),
     { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
   return findings
     .filter(({ lines }) => lines.length > 0)
-    .map((finding) => ({ ...finding, lines: bounded(finding.lines) }))
+    .map((finding) => ({ ...finding, lines: limitLines(finding.lines) }))
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
 }
 
@@ -34,9 +34,9 @@ function anomalies({ outcome }: RunRecord): Finding {
 }
 
 function crashes({ exits }: RunRecord): Finding {
-  const { told: crashed, more } = crashesOf(exits);
-  const lines = crashed.flatMap(({ node, sentence, lastLines = [] }) => [
-    `${sentence}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
+  const { listed: crashed, more } = summarizeCrashes(exits);
+  const lines = crashed.flatMap(({ node, description, lastLines = [] }) => [
+    `${description}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
     ...lastLines,
   ]);
   if (more > 0) lines.push(`… and ${more} more`);
@@ -60,22 +60,22 @@ function thresholds({ statistics }: RunRecord): Finding {
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }
 
-function beside(record: RunRecord): Finding {
+function otherProblems(record: RunRecord): Finding {
   const lines = listProblems(record);
   for (const { key, reason } of record.verdict?.unknown ?? []) {
-    lines.push(`${keyName(key && told(key))} was not decided (${reason})`);
+    lines.push(`${keyName(key && displayText(key))} was not decided (${reason})`);
   }
   return { title: 'Other problems', tone: 'doubt', lines };
 }
 
-function known({ outcome }: RunRecord): Finding {
+function knownFailures({ outcome }: RunRecord): Finding {
   const applied = outcome?.expectations ?? undefined;
   const lines = applied === undefined ? [] : reportExpectations(applied);
   return { title: 'Known failures', tone: 'doubt', lines };
 }
 
-function bounded(lines: readonly string[]): readonly string[] {
-  const shown = lines.slice(0, LINES_MAX).map((line) => told(line, 1_000));
+function limitLines(lines: readonly string[]): readonly string[] {
+  const shown = lines.slice(0, LINES_MAX).map((line) => displayText(line, 1_000));
   const more = lines.length - shown.length;
   return more === 0 ? shown : [...shown, `… and ${more} more`];
 }

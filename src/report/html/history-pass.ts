@@ -3,7 +3,7 @@ import { type HistoryEvent, JsonlReader } from '../../../checker/index.ts';
 import type { Violation } from '../browser/data.ts';
 import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../results/verdict.ts';
 import { type FaultSpan, FaultSpans } from './fault-spans.ts';
-import { OperationCells } from './operation-cells.ts';
+import { OperationBuckets } from './operation-buckets.ts';
 import { ViolationContext } from './violation-context.ts';
 
 /** The maximum number of failed keys on the page. `verdict.json` may list more. */
@@ -15,7 +15,7 @@ const OTHERS_EACH_MAX = 200;
 const CHUNK_BYTES = 1 << 18;
 
 export interface HistoryPass {
-  readonly cells: OperationCells;
+  readonly cells: OperationBuckets;
   readonly violations: readonly Violation[];
   readonly faults: readonly FaultSpan[];
   /** Whether other operations saw the write that the stalest read missed. */
@@ -36,9 +36,9 @@ export async function readForPage(
       new ViolationContext(failure, verdict && worstStaleRead(verdict, failure.key), each),
     ]),
   );
-  const cells = new OperationCells();
+  const cells = new OperationBuckets();
   const faults = new FaultSpans();
-  const underWay = new Map<number, HistoryEvent>();
+  const pending = new Map<number, HistoryEvent>();
   const add = (event: HistoryEvent): void => {
     if (event.process === 'nemesis') {
       faults.add(event);
@@ -46,11 +46,11 @@ export async function readForPage(
     }
     if (contexts.size > 0) contexts.get(event.key ?? null)?.add(event);
     if (event.type === 'invoke') {
-      underWay.set(event.process, event);
+      pending.set(event.process, event);
       return;
     }
-    const invoke = underWay.get(event.process);
-    underWay.delete(event.process);
+    const invoke = pending.get(event.process);
+    pending.delete(event.process);
     if (invoke !== undefined) cells.add(invoke, event);
   };
   const problem = history === undefined ? undefined : await readEvents(history, add);

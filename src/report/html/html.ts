@@ -7,7 +7,7 @@ export class Html {
   }
 }
 
-type Part = Html | string | number | null | undefined | readonly Part[];
+type TemplateValue = Html | string | number | null | undefined | readonly TemplateValue[];
 
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -18,13 +18,13 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 /** A template tag that escapes every value except `Html`, because recorded data is untrusted. */
-export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Html {
-  return new Html(strings.map((text, i) => text + textOf(parts[i])).join(''));
+export function html(strings: TemplateStringsArray, ...parts: readonly TemplateValue[]): Html {
+  return new Html(strings.map((text, i) => text + renderValue(parts[i])).join(''));
 }
 
-function textOf(part: Part): string {
+function renderValue(part: TemplateValue): string {
   if (part === null || part === undefined) return '';
   if (part instanceof Html) return part.text;
-  if (typeof part === 'object') return part.map(textOf).join('');
+  if (typeof part === 'object') return part.map(renderValue).join('');
   return String(part).replaceAll(/[&<>"']/g, (character) => ENTITIES[character] ?? '');
 }

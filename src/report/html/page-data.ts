@@ -1,21 +1,21 @@
 import { plural } from '../../lib/text.ts';
 import type { Command, PageData, Setting, Table, Tone } from '../browser/data.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
-import { commandOf, optionOf, withoutDefect, withoutFaults } from '../command-line.ts';
+import { formatRunCommand, formatOption, withoutDefect, withoutFaults } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
 import { measuredRun } from '../run-staleness.ts';
 import { describeStaleness } from '../text/staleness.ts';
-import { answersOf } from './answers.ts';
-import { chartsOf } from './charts.ts';
-import { findingsOf } from './findings.ts';
+import { buildAnswers } from './answers.ts';
+import { buildCharts } from './charts.ts';
+import { buildFindings } from './findings.ts';
 import { readForPage } from './history-pass.ts';
-import { staleReadsOf } from './stale-reads.ts';
-import { told } from './texts.ts';
+import { buildStaleReads } from './stale-reads.ts';
+import { displayText } from './texts.ts';
 import { isolationHtml } from '../isolation/html.ts';
-import { countsOf } from '../isolation/wording.ts';
+import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { describeOutcome } from '../text/run-details.ts';
@@ -24,34 +24,34 @@ const ROWS_MAX = 100;
 const PHASES = ['steady', 'fault', 'recovery'] as const;
 
 /** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
-export async function pageDataOf(
+export async function buildPageData(
   record: RunRecord,
-  defaults: UsualSettings,
+  defaults: DefaultSettings,
 ): Promise<{ readonly data: PageData; readonly problem: string | undefined }> {
   const { verdict, paths, historyBytes } = record;
   const history = historyBytes === undefined ? undefined : paths.history;
   const pass = await readForPage(history, verdict);
   const { violations, problem } = pass;
   const { staleness } = await measuredRun(record);
-  const said = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const verdictText = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const data: PageData = {
-    title: `${told(said)}: Gong`,
-    headline: told(said),
+    title: `${displayText(verdictText)}: Gong`,
+    headline: displayText(verdictText),
     tone: toneOf(record),
-    explanation: sentenceOf(record),
-    facts: factsOf(record),
-    answers: answersOf(record, pass.fateOfMissedWrite),
+    explanation: describeVerdict(record),
+    facts: describeRun(record),
+    answers: buildAnswers(record, pass.fateOfMissedWrite),
     ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
     violations,
     violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
-    findings: findingsOf(record),
-    charts: await chartsOf(record, pass, staleness),
-    staleReads: staleness === undefined ? null : staleReadsOf(staleness),
+    findings: buildFindings(record),
+    charts: await buildCharts(record, pass, staleness),
+    staleReads: staleness === undefined ? null : buildStaleReads(staleness),
     // If the history was not measured, the staleness that the workload recorded is shown.
-    tables: tablesOf(record, staleness === undefined),
-    settings: record.manifest === undefined ? [] : settingsOf(record.manifest, defaults),
-    commands: commandsOf(record),
-    files: filesOf(record),
+    tables: buildTables(record, staleness === undefined),
+    settings: record.manifest === undefined ? [] : listSettings(record.manifest, defaults),
+    commands: listCommands(record),
+    files: listLinkedFiles(record),
   };
   return { data, problem };
 }
@@ -61,11 +61,12 @@ function toneOf({ verdict, outcome }: RunRecord): Tone {
   return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
 }
 
-function sentenceOf(record: RunRecord): string {
+function describeVerdict(record: RunRecord): string {
   const { verdict, outcome } = record;
   const exit = describeOutcome(record);
   if (verdict === undefined) return `The history was not checked: ${exit}.`;
-  if (verdict.transactions !== undefined) return `${countsOf(verdict.transactions)} (${exit}).`;
+  if (verdict.transactions !== undefined)
+    return `${formatTransactionCounts(verdict.transactions)} (${exit}).`;
   const { keys, completed, valid } = verdict;
   const of = `of ${plural(keys.total, 'key')}`;
   const { anomalies = [] } = outcome ?? {};
@@ -79,15 +80,15 @@ function sentenceOf(record: RunRecord): string {
   return `All ${completed} operations are linearizable (${exit}).`;
 }
 
-function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[] {
+function describeRun({ manifest, verdict, statistics }: RunRecord): readonly string[] {
   const facts: string[] = [];
   if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
     const { target, cluster, nodes, workload, seed, config, startedAt, gong } = manifest;
     const where = cluster === 'docker' ? ' in containers' : '';
     facts.push(
-      `${workload} on ${nodes} ${target} nodes${where} for ${optionOf(config, 'duration')}, ` +
-        `reads ${optionOf(config, 'readMode')}, nemesis ${optionOf(config, 'nemesis')}`,
+      `${workload} on ${nodes} ${target} nodes${where} for ${formatOption(config, 'duration')}, ` +
+        `reads ${formatOption(config, 'readMode')}, nemesis ${formatOption(config, 'nemesis')}`,
       `tested ${formatProgram(manifest)}`,
       `seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
@@ -98,20 +99,20 @@ function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[
       `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` +
         `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
         `${formatDuration(unavailability.durationNs)}, from ` +
-        `${formatInstant(unavailability.startNs)}`,
+        `${formatTimestamp(unavailability.startNs)}`,
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {
     facts.push(`${plural(verdict.stale.total, 'proven stale read')}`);
   }
-  return facts.map((fact) => told(fact, 1_000));
+  return facts.map((fact) => displayText(fact, 1_000));
 }
 
-function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[] {
+function buildTables({ statistics }: RunRecord, hasAges: boolean): readonly Table[] {
   if (statistics === undefined) return [];
   const header = ['operation', 'count', 'per s', 'p50', 'p99', 'max'];
   const rows = statistics.rows.map(({ f, outcome, perSecond, latency }) => [
-    `${told(f, 40)} ${outcome}`,
+    `${displayText(f, 40)} ${outcome}`,
     String(latency.count),
     perSecond.toFixed(1),
     ...[latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration),
@@ -133,7 +134,7 @@ function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[]
     title: 'Stale reads',
     header: table.header,
     rows: table.rows,
-    note: `${table.sentence}.`,
+    note: `${table.headline}.`,
   }));
   return [
     { title: 'Phases', header: [...header, ...phases], rows: rows.slice(0, ROWS_MAX), note },
@@ -141,31 +142,34 @@ function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[]
   ];
 }
 
-function commandsOf({ manifest, historyBytes, faults }: RunRecord): readonly Command[] {
+function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly Command[] {
   const commands: Command[] = [];
   if (manifest !== undefined) {
-    commands.push({ about: 'with the same fault plan', command: commandOf(manifest) });
+    commands.push({ about: 'with the same fault plan', command: formatRunCommand(manifest) });
     if (faults.length > 0) {
       const { argv, seed } = withoutFaults(manifest);
       const same = { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed };
       const about =
         'with the same faults on the same nodes at the same times; DIR is this directory';
-      commands.push({ about, command: commandOf(same) });
-      commands.push({ about: 'without faults', command: commandOf(withoutFaults(manifest)) });
+      commands.push({ about, command: formatRunCommand(same) });
+      commands.push({
+        about: 'without faults',
+        command: formatRunCommand(withoutFaults(manifest)),
+      });
     }
     if (manifest.plantedBug !== undefined) {
       const about = 'without the planted bug';
-      commands.push({ about, command: commandOf(withoutDefect(manifest)) });
+      commands.push({ about, command: formatRunCommand(withoutDefect(manifest)) });
     }
   }
   if (historyBytes !== undefined) {
     commands.push({ about: 'check the history again', command: 'npx gong check DIR' });
   }
-  return commands.map(({ about, command }) => ({ about, command: told(command, 4_000) }));
+  return commands.map(({ about, command }) => ({ about, command: displayText(command, 4_000) }));
 }
 
 /** Lists the files of the run directory that the page links to. */
-function filesOf({ verdict, historyBytes }: RunRecord): readonly string[] {
+function listLinkedFiles({ verdict, historyBytes }: RunRecord): readonly string[] {
   return [
     ...(verdict?.valid === false ? ['failure/explain.md'] : []),
     ...(historyBytes === undefined ? [] : ['history.jsonl']),
@@ -180,18 +184,18 @@ function filesOf({ verdict, historyBytes }: RunRecord): readonly string[] {
 const SETTINGS_MAX = 300;
 
 /** The default value of each option, by its name in `manifest.json`. */
-export type UsualSettings = Readonly<Record<string, Json>>;
+export type DefaultSettings = Readonly<Record<string, Json>>;
 
 /** Lists every option with its value. Options that differ from their defaults come first. */
-function settingsOf(
+function listSettings(
   { config }: Pick<Manifest, 'config'>,
-  defaults: UsualSettings,
+  defaults: DefaultSettings,
 ): readonly Setting[] {
-  const settings = Object.entries(flat(config)).map(([name, value]): Setting => {
-    const before = flat(defaults)[name];
-    const isUsual = before === undefined || shown(before) === shown(value);
-    const setting = { name: told(name, 80), value: shown(value) };
-    return isUsual ? setting : { ...setting, defaultValue: shown(before) };
+  const settings = Object.entries(flattenOptions(config)).map(([name, value]): Setting => {
+    const before = flattenOptions(defaults)[name];
+    const isDefault = before === undefined || formatValue(before) === formatValue(value);
+    const setting = { name: displayText(name, 80), value: formatValue(value) };
+    return isDefault ? setting : { ...setting, defaultValue: formatValue(before) };
   });
   return settings
     .toSorted((a, b) => Number(b.defaultValue !== undefined) - Number(a.defaultValue !== undefined))
@@ -199,14 +203,14 @@ function settingsOf(
 }
 
 /** Flattens the nested workload options to `workload.NAME`. */
-function flat(config: UsualSettings): UsualSettings {
+function flattenOptions(config: DefaultSettings): DefaultSettings {
   const { workload, ...rest } = config;
   if (typeof workload !== 'object' || workload === null || Array.isArray(workload)) return config;
   const own = Object.entries(workload).map(([name, value]) => [`workload.${name}`, value]);
-  return { ...rest, ...(Object.fromEntries(own) as UsualSettings) };
+  return { ...rest, ...(Object.fromEntries(own) as DefaultSettings) };
 }
 
-function shown(value: Json): string {
+function formatValue(value: Json): string {
   if (value === null || (Array.isArray(value) && value.length === 0)) return '–';
-  return told(typeof value === 'string' ? value : JSON.stringify(value));
+  return displayText(typeof value === 'string' ? value : JSON.stringify(value));
 }

@@ -3,18 +3,18 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { judgeRun } from '../../analysis/judge/isolation/judge.ts';
-import { linesOf, recordPlanted } from '../../dev/testing/record-planted.ts';
+import { formatJsonLines, recordPlanted } from '../../dev/testing/record-planted.ts';
 import type { PageData } from '../browser/data.ts';
 import { present } from '../../dev/testing/present.ts';
 import { readRunRecord } from '../record.ts';
-import { openBrowser, show, type ShownPage } from '../../dev/testing/browser.ts';
+import { openBrowser, openPage, type OpenPage } from '../../dev/testing/browser.ts';
 import { largeRun } from '../testing/large-run.ts';
 import { type SampleRun, sampleRun } from '../testing/sample-run.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
 
 /** The timeout allows for a busy machine. */
-const PATIENT = { timeout: 240_000 };
+const LONG_TIMEOUT = { timeout: 240_000 };
 
 /** A run directory written by commit c8fea27. */
 const FIRST_RELEASE = fileURLToPath(
@@ -40,14 +40,14 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
   afterAll(() => browser.close());
 
-  async function shown(run: SampleRun): Promise<ShownPage> {
-    return show(browser, pathToFileURL(await write(run)).href);
+  async function shown(run: SampleRun): Promise<OpenPage> {
+    return openPage(browser, pathToFileURL(await write(run)).href);
   }
 
   test('the page of a passed run shows the verdict, the charts and the settings', async () => {
     using run = await sampleRun();
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     expect(await page.title()).toBe('LINEARIZABLE: Gong');
     expect(await page.locator('h1').innerText()).toContain('LINEARIZABLE');
     expect(await page.locator('canvas').count()).toBeGreaterThanOrEqual(2);
@@ -56,32 +56,35 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
       'partition:leader-minority on n1',
     );
     expect(await page.locator('#settings').innerText()).toContain('default values');
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
   });
 
   test('a run with transactions draws its cycle, and shows markup in keys as text', async () => {
     using run = await sampleRun();
     const events = await recordPlanted({ store: 'txn-g2-item', workload: 'write-skew' });
     const { history: path, verdict } = run.paths;
-    writeFileSync(path, linesOf(events).replaceAll('"k', JSON.stringify(MARKUP).slice(0, -1)));
+    writeFileSync(
+      path,
+      formatJsonLines(events).replaceAll('"k', JSON.stringify(MARKUP).slice(0, -1)),
+    );
     const judged = await judgeRun(
       { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' },
       { budgetNs: Infinity, memoryBytesMax: 1024 ** 3 },
     );
     writeFileSync(verdict, JSON.stringify(judged));
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     expect(await page.locator('h1').innerText()).toContain('ISOLATION BROKEN');
     expect(await page.locator('#isolation svg').count()).toBeGreaterThan(0);
     expect(await page.locator('#isolation').innerText()).toContain('<img src=x');
     expect(await page.locator('#isolation img, #isolation script').count()).toBe(0);
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
   });
 
   test('the page of a failed run names the lost write, the node, the fault and the reproduction command', async () => {
     using run = await sampleRun({ isStale: true });
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     const answers = await page.locator('.answers dd').allInnerTexts();
     expect(answers).toEqual([
       expect.stringMatching(/^write of k1 2, by process 0 on n2, line 4, acknowledged at 3\.100 s/),
@@ -96,30 +99,32 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
       'read → 1, process 1 on n1 · fault 1 (affected), cannot be linearized',
     );
     expect(await page.locator('g.proof').count()).toBeGreaterThan(0);
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
   });
 
   test('the page charts stale reads over time and lists the stalest ones', async () => {
     using run = await sampleRun({ isStale: true });
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     expect(await page.locator('#time').innerText()).toContain('Staleness of reads');
-    const said = await page.locator('#stale').innerText();
-    expect(said).toContain('1 of 1 read (--read-mode stale) was stale, 100.0 %');
-    expect(said).toMatch(/line 6: read of k1 by process 1 on n1 .* returned 1, overwritten by 2/);
-    expect(complaints).toEqual([]);
+    const staleText = await page.locator('#stale').innerText();
+    expect(staleText).toContain('1 of 1 read (--read-mode stale) was stale, 100.0 %');
+    expect(staleText).toMatch(
+      /line 6: read of k1 by process 1 on n1 .* returned 1, overwritten by 2/,
+    );
+    expect(problems).toEqual([]);
   });
 
   test('a #line link selects its operation, and arrow keys move to the next', async () => {
     using run = await sampleRun({ isStale: true });
     const url = pathToFileURL(await write(run)).href;
-    await using opened = await show(browser, `${url}#line-4`);
+    await using opened = await openPage(browser, `${url}#line-4`);
     const { page } = opened;
     const details = page.locator('.details');
-    await expect.poll(() => details.innerText(), PATIENT).toContain('line 4 of history.jsonl');
+    await expect.poll(() => details.innerText(), LONG_TIMEOUT).toContain('line 4 of history.jsonl');
     await page.locator('g.chosen').focus();
     await page.keyboard.press('ArrowRight');
-    await expect.poll(() => details.innerText(), PATIENT).toContain('line 6 of history.jsonl');
+    await expect.poll(() => details.innerText(), LONG_TIMEOUT).toContain('line 6 of history.jsonl');
     expect(page.url()).toBe(`${url}#line-6`);
   });
 
@@ -158,21 +163,21 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
       written: (number) => `${number}${MARKUP}${long}`,
     });
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     expect(await page.evaluate('globalThis.isHit')).toBeUndefined();
     expect(await page.locator('img').count()).toBe(0);
     expect(await page.locator('#violations .sentence').innerText()).toContain(MARKUP);
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
   });
 
   test('a million operations are drawn as a density in a file under 10 MB', async () => {
     using run = await largeRun(1_000_000);
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     expect(await page.locator('header').innerText()).toContain('989690 ok');
     expect(await page.locator('#time').innerText()).toContain('darker means more operations');
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(10e6);
   });
 
@@ -184,8 +189,8 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     );
     const runs = records.map((record, i) => ({ name: `run ${i}`, href: 'report.html', record }));
     writeFileSync(first.paths.report, await sideBySidePage(runs));
-    await using opened = await show(browser, pathToFileURL(first.paths.report).href);
-    const { page, complaints } = opened;
+    await using opened = await openPage(browser, pathToFileURL(first.paths.report).href);
+    const { page, problems } = opened;
     expect(await page.locator('h1').allInnerTexts()).toEqual([
       expect.stringContaining('LINEARIZABLE'),
       expect.stringContaining('NOT LINEARIZABLE'),
@@ -200,22 +205,22 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     const before = await shown();
     await page.getByRole('button', { name: 'Zoom into the charts' }).click();
     // One control zooms both runs, so both fault labels move.
-    await expect.poll(async () => (await shown()) as string[], PATIENT).not.toEqual(before);
+    await expect.poll(async () => (await shown()) as string[], LONG_TIMEOUT).not.toEqual(before);
     expect(new Set((await shown()) as string[]).size).toBe(1);
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
   });
 
   test('the charts cover the whole of a 12-hour run', async () => {
     using run = await largeRun(100_000, 12 * 3600e9);
     await using opened = await shown(run);
-    const { page, complaints } = opened;
+    const { page, problems } = opened;
     const { charts } = await page.evaluate<PageData>(
       `JSON.parse(document.querySelector('#data').textContent)`,
     );
     expect(charts?.endNs).toBeGreaterThanOrEqual(12 * 3600e9);
     expect(charts?.quantiles?.timeNs.at(-1)).toBeGreaterThan(11.9 * 3600e9);
     expect(await page.locator('#time').innerText()).toContain('darker means more operations');
-    expect(complaints).toEqual([]);
+    expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(2e6);
   });
 });
@@ -229,10 +234,10 @@ test('the report page allows only its own script and loads no external resources
 });
 
 test('a run directory of the first release produces a complete page', async () => {
-  using place = await sampleRun();
+  using scratch = await sampleRun();
   const record = await readRunRecord(FIRST_RELEASE);
-  await reportPage.write(place.paths.report, record, { opsCsvHistoryBytesMax: 0 });
-  const text = readFileSync(place.paths.report, 'utf8');
+  await reportPage.write(scratch.paths.report, record, { opsCsvHistoryBytesMax: 0 });
+  const text = readFileSync(scratch.paths.report, 'utf8');
   const data = JSON.parse(/id="data">(.*)<\/script>/.exec(text)?.[1] ?? '') as PageData;
   expect(data.answers).toHaveLength(5);
   expect(data.violations).toHaveLength(6);

@@ -10,11 +10,11 @@ import { formatDuration } from '../../lib/duration.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import type { RunRecord } from '../record.ts';
 import { measuredRun } from '../run-staleness.ts';
-import { share } from '../text/stale-reads.ts';
+import { formatStaleShare } from '../text/stale-reads.ts';
 import { pageBundle } from './bundle.ts';
 import { pageDocument } from './document.ts';
-import { pageDataOf } from './page-data.ts';
-import { told } from './texts.ts';
+import { buildPageData } from './page-data.ts';
+import { displayText } from './texts.ts';
 
 export interface NamedRun {
   readonly name: string;
@@ -25,20 +25,20 @@ export interface NamedRun {
 export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string> {
   const pages: PageData[] = [];
   // The runs are read in sequence to limit memory use.
-  for (const { record } of runs) pages.push((await pageDataOf(record, {})).data);
-  const figures = await Promise.all(runs.map(({ record }) => figuresOf(record)));
-  const names = runs.map(({ name }) => told(name, 80));
+  for (const { record } of runs) pages.push((await buildPageData(record, {})).data);
+  const figures = await Promise.all(runs.map(({ record }) => collectStatistics(record)));
+  const names = runs.map(({ name }) => displayText(name, 80));
   const functions = [...new Set(pages.flatMap(({ charts }) => charts?.functions ?? []))];
   const data: SideBySide = {
     title: `${names.join(' and ')}: Gong`,
     runs: pages.map((page, i): SideRun => {
       const { headline, tone, facts, charts } = page;
       const [name = '', href = ''] = [names[i], runs[i]?.href];
-      const drawn = charts && withFunctions(functions, fromFirstOperation(charts));
+      const drawn = charts && renumberFunctions(functions, shiftToFirstOperation(charts));
       return { name, href, headline, tone, facts, charts: drawn };
     }),
     figures: sideTable('Statistics', names, figures),
-    settings: differing(names, pages),
+    settings: diffSettings(names, pages),
   };
   return pageDocument(data, await pageBundle());
 }
@@ -57,7 +57,7 @@ function sideTable(
   };
 }
 
-function differing(names: readonly string[], pages: readonly PageData[]): Table {
+function diffSettings(names: readonly string[], pages: readonly PageData[]): Table {
   const columns = pages.map(
     ({ settings }) => new Map(settings.map(({ name, value }) => [name, value])),
   );
@@ -65,7 +65,7 @@ function differing(names: readonly string[], pages: readonly PageData[]): Table 
   return { ...table, rows: table.rows.filter(([, ...values]) => new Set(values).size > 1) };
 }
 
-async function figuresOf(record: RunRecord): Promise<ReadonlyMap<string, string>> {
+async function collectStatistics(record: RunRecord): Promise<ReadonlyMap<string, string>> {
   const figures = new Map<string, string>();
   const { statistics } = record;
   if (statistics !== undefined) {
@@ -85,12 +85,12 @@ async function figuresOf(record: RunRecord): Promise<ReadonlyMap<string, string>
     figures.set('longest unavailability', formatDuration(unavailability.durationNs));
   }
   const [all] = (await measuredRun(record)).staleness?.rows ?? [];
-  if (all !== undefined && all.reads > 0) figures.set('stale reads', share(all));
+  if (all !== undefined && all.reads > 0) figures.set('stale reads', formatStaleShare(all));
   return figures;
 }
 
 /** Shifts all times to start at the first operation, rounded to a throughput interval. */
-function fromFirstOperation(charts: Charts): Charts {
+function shiftToFirstOperation(charts: Charts): Charts {
   const { throughput, density, points, quantiles, staleReads } = charts;
   const byNs = throughput.first * throughput.widthNs;
   const earlier = <T extends { readonly startNs: number; readonly endNs: number }>(part: T): T => ({
@@ -127,7 +127,7 @@ function fromFirstOperation(charts: Charts): Charts {
 }
 
 /** Renumbers the functions, so that each function has the same marker in all runs. */
-function withFunctions(functions: readonly string[], charts: Charts): Charts {
+function renumberFunctions(functions: readonly string[], charts: Charts): Charts {
   const renumbered = (kinds: readonly number[]): readonly number[] =>
     kinds.map((kind) => {
       const outcome = kind % OUTCOMES.length;

@@ -1,25 +1,25 @@
 import type { StalePoints, StaleReads } from '../browser/data.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { describeStaleReads, hasAnomalies } from '../text/stale-reads.ts';
-import { told } from './texts.ts';
+import { displayText } from './texts.ts';
 
 /** The maximum number of drawn points. More would only hide each other. */
 const POINTS_MAX = 5_000;
 
-export function staleReadsOf(report: StalenessReport): StaleReads {
-  const { headline, header, rows, sentences, worst } = describeStaleReads(report);
+export function buildStaleReads(report: StalenessReport): StaleReads {
+  const { headline, header, rows, properties, worst } = describeStaleReads(report);
   const isAny = hasAnomalies(report);
   const table = { title: 'Stale reads by node', header, rows };
   return {
-    headline: told(headline, 1_000),
+    headline: displayText(headline, 1_000),
     table: isAny && rows.length > 0 ? table : null,
-    properties: isAny ? sentences.map((line) => told(line, 1_000)) : [],
-    worst: worst.map((line) => told(line, 1_000)),
+    properties: isAny ? properties.map((line) => displayText(line, 1_000)) : [],
+    worst: worst.map((line) => displayText(line, 1_000)),
   };
 }
 
 /** Builds the points of the staleness chart; null without stale reads or timestamps. */
-export function stalePointsOf({ stale }: StalenessReport): StalePoints | null {
+export function buildStalePoints({ stale }: StalenessReport): StalePoints | null {
   const timed = stale.flatMap(({ atNs, lateNs, node, line }) =>
     atNs === null || lateNs === null ? [] : [{ atNs, lateNs, node: node ?? '?', line }],
   );
@@ -33,7 +33,7 @@ export function stalePointsOf({ stale }: StalenessReport): StalePoints | null {
     lateUs: drawn.map(({ lateNs }) => Math.round(lateNs / 1e3)),
     node: drawn.map(({ node }) => nodes.indexOf(node)),
     line: drawn.map(({ line }) => line),
-    nodes: nodes.map((node) => told(node, 40)),
+    nodes: nodes.map((node) => displayText(node, 40)),
     leftOut: timed.length - drawn.length,
   };
 }

@@ -2,13 +2,13 @@ import { plural } from '../../lib/text.ts';
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import type { PageOperation, Violation } from '../browser/data.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { processOf } from '../../results/operation-text.ts';
+import { formatProcess } from '../../results/operation-text.ts';
 import type {
   ReportedFailure,
   ReportedOperation,
   ReportedStaleRead,
 } from '../../results/verdict.ts';
-import { briefly, told } from './texts.ts';
+import { formatBriefOperation, displayText } from './texts.ts';
 
 /** The number of operations shown after the last one that the verdict names. */
 const AFTER_MAX = 12;
@@ -17,9 +17,9 @@ const PROOF_MAX = 200;
 const ORDER_MAX = 20;
 
 /** The labels of the synthetic operation that summarizes the earlier history. */
-const OWN = { client: 'before', node: 'synthetic' } as const;
+const SYNTHETIC = { client: 'before', node: 'synthetic' } as const;
 
-interface Passing {
+interface OperationEvents {
   readonly invoke: HistoryEvent;
   completion: HistoryEvent | undefined;
 }
@@ -31,9 +31,9 @@ export class ViolationContext {
   readonly #stale: ReportedStaleRead | undefined;
   readonly #othersMax: number;
   /** The operations that the verdict names, by invocation position. */
-  readonly #named = new Map<number, Passing | undefined>();
-  readonly #pending = new Map<number | string, Passing>();
-  #others: Passing[] = [];
+  readonly #named = new Map<number, OperationEvents | undefined>();
+  readonly #pending = new Map<number | string, OperationEvents>();
+  #others: OperationEvents[] = [];
   readonly #lastNamed: number;
   #after = 0;
   #foundAgain: number | undefined;
@@ -42,7 +42,7 @@ export class ViolationContext {
     this.failure = failure;
     this.#stale = stale;
     this.#othersMax = othersMax;
-    for (const { id } of namedIn(failure, stale)) this.#named.set(id, undefined);
+    for (const { id } of listNamedOperations(failure, stale)) this.#named.set(id, undefined);
     this.#lastNamed = Math.max(...this.#named.keys());
   }
 
@@ -50,21 +50,21 @@ export class ViolationContext {
   add(event: HistoryEvent): void {
     const { process, index, type } = event;
     if (type !== 'invoke') {
-      const passing = this.#pending.get(process);
+      const events = this.#pending.get(process);
       this.#pending.delete(process);
-      if (passing === undefined) return;
-      passing.completion = event;
-      if (type === 'ok') this.#noteFound(passing.invoke, event);
+      if (events === undefined) return;
+      events.completion = event;
+      if (type === 'ok') this.#noteFound(events.invoke, event);
       return;
     }
-    const passing: Passing = { invoke: event, completion: undefined };
-    this.#pending.set(process, passing);
+    const events: OperationEvents = { invoke: event, completion: undefined };
+    this.#pending.set(process, events);
     if (index > this.#lastNamed && ++this.#after > AFTER_MAX) return;
     if (this.#named.has(index)) {
-      this.#named.set(index, passing);
+      this.#named.set(index, events);
       return;
     }
-    this.#others.push(passing);
+    this.#others.push(events);
     if (this.#others.length > 2 * this.#othersMax + AFTER_MAX) {
       this.#others = this.#others.slice(-this.#othersMax);
     }
@@ -74,7 +74,7 @@ export class ViolationContext {
   get fateOfMissedWrite(): string | undefined {
     const worst = this.#stale;
     if (worst === undefined) return undefined;
-    const value = told(JSON.stringify(worst.newerValue), 80);
+    const value = displayText(JSON.stringify(worst.newerValue), 80);
     return this.#foundAgain === undefined
       ? `No operation that started after its acknowledgement found ${value}.`
       : 'The write was not lost for good: an operation that started after its acknowledgement ' +
@@ -102,10 +102,10 @@ export class ViolationContext {
       (counterexample?.operations ?? []).slice(-PROOF_MAX).map((part) => [part.id, part]),
     );
     const operations = new Map<number, PageOperation>();
-    for (const passing of this.#others.slice(-this.#othersMax - AFTER_MAX)) {
-      operations.set(passing.invoke.index, ofHistory(passing));
+    for (const events of this.#others.slice(-this.#othersMax - AFTER_MAX)) {
+      operations.set(events.invoke.index, fromHistory(events));
     }
-    for (const operation of namedIn(failure, this.#stale)) {
+    for (const operation of listNamedOperations(failure, this.#stale)) {
       const { id } = operation;
       const part = proof.get(id);
       const completion = this.#named.get(id)?.completion;
@@ -113,16 +113,16 @@ export class ViolationContext {
       const isWeak = part?.isWeak === true && id !== couldNotPlace.id;
       const isProof = part?.isWeak === false || id === couldNotPlace.id;
       const endNs = operation.returnTime ?? completion?.time ?? null;
-      const shown = { ...ofVerdict(operation), end, endNs, isProof, isWeak };
-      operations.set(id, part?.isOwn === true ? { ...shown, ...OWN } : shown);
+      const shown = { ...fromVerdict(operation), end, endNs, isProof, isWeak };
+      operations.set(id, part?.isOwn === true ? { ...shown, ...SYNTHETIC } : shown);
     }
     const shown = [...operations.values()].toSorted((a, b) => a.begin - b.begin);
     const from = shown[0]?.begin ?? 0;
     const to = Math.max(...shown.map(({ begin, end }) => end ?? begin));
     return {
-      key: key === null ? '(the object)' : told(key),
-      explanation: told(failure.sentence, 1_000),
-      notes: notesOf(failure),
+      key: key === null ? '(the object)' : displayText(key),
+      explanation: displayText(failure.sentence, 1_000),
+      notes: buildNotes(failure),
       operations: shown,
       order: stuck.lastPlaced.slice(-ORDER_MAX).map(lineOf),
       culprit: lineOf(couldNotPlace),
@@ -132,7 +132,7 @@ export class ViolationContext {
 }
 
 /** Lists the operations that the verdict names, which the page always shows. */
-function namedIn(
+function listNamedOperations(
   { counterexample, stuck, couldNotPlace }: ReportedFailure,
   worst: ReportedStaleRead | undefined,
 ): readonly ReportedOperation[] {
@@ -149,15 +149,15 @@ function lineOf({ line, id }: ReportedOperation): number {
   return line > 0 ? line : -1 - Math.abs(id);
 }
 
-function ofVerdict(
+function fromVerdict(
   operation: ReportedOperation,
 ): Omit<PageOperation, 'end' | 'endNs' | 'isProof' | 'isWeak'> {
   const { id, key, description, node, servedBy, outcome, invokeTime } = operation;
   const isServedElsewhere = servedBy !== null && servedBy !== node;
   return {
     line: lineOf(operation),
-    client: processOf(operation),
-    text: told(key === null ? description : description.replace(` of ${key}`, '')),
+    client: formatProcess(operation),
+    text: displayText(key === null ? description : description.replace(` of ${key}`, '')),
     node: `${node ?? '?'}${isServedElsewhere ? ` → ${servedBy}` : ''}`,
     outcome,
     begin: id,
@@ -165,7 +165,7 @@ function ofVerdict(
   };
 }
 
-function ofHistory({ invoke, completion }: Passing): PageOperation {
+function fromHistory({ invoke, completion }: OperationEvents): PageOperation {
   const { index, process, f, value, node = '?', time } = invoke;
   const type = completion?.type ?? 'info';
   const outcome = type === 'ok' || type === 'fail' ? type : 'info';
@@ -174,8 +174,13 @@ function ofHistory({ invoke, completion }: Passing): PageOperation {
   return {
     line: index + 1,
     client: `process ${process}`,
-    text: briefly({ f, input: value, output, isApplied: completion?.applied !== false }),
-    node: told(servedBy === node ? node : `${node} → ${servedBy}`, 80),
+    text: formatBriefOperation({
+      f,
+      input: value,
+      output,
+      isApplied: completion?.applied !== false,
+    }),
+    node: displayText(servedBy === node ? node : `${node} → ${servedBy}`, 80),
     outcome,
     begin: index,
     end: completion?.index ?? null,
@@ -186,7 +191,7 @@ function ofHistory({ invoke, completion }: Passing): PageOperation {
   };
 }
 
-function notesOf(failure: ReportedFailure): readonly string[] {
+function buildNotes(failure: ReportedFailure): readonly string[] {
   const { counterexample, stuck, couldNotPlace, staleReadsTotal, staleReads } = failure;
   const notes: string[] = [];
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
@@ -209,12 +214,14 @@ function notesOf(failure: ReportedFailure): readonly string[] {
   if (stuck.note !== null) notes.push(stuck.note);
   const [worst] = staleReads;
   if (worst !== undefined && staleReadsTotal > 1) {
-    notes.push(`Proven stale reads of this key: ${staleReadsTotal}; the stalest${late(worst)}.`);
+    notes.push(
+      `Proven stale reads of this key: ${staleReadsTotal}; the stalest${describeStaleness(worst)}.`,
+    );
   }
-  return notes.map((note) => told(note, 1_000));
+  return notes.map((note) => displayText(note, 1_000));
 }
 
-function late({ staleByNs, read }: ReportedStaleRead): string {
+function describeStaleness({ staleByNs, read }: ReportedStaleRead): string {
   const by = staleByNs === null ? '' : ` is ${formatDuration(staleByNs)} stale and`;
   return `${by} is in line ${read.line}`;
 }

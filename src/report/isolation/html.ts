@@ -1,8 +1,15 @@
 import type { IsolationResult, ReportedAnomaly } from '../../../checker/index.ts';
-import { printable, shortened } from '../markdown.ts';
+import { sanitizeLine, truncate } from '../markdown.ts';
 import { writeElement, type XmlElement } from '../xml.ts';
 import { cycleSvg } from './picture.ts';
-import { countsOf, LEGEND, sentencesOf, summaryOf, titleOf, transactionsOf } from './wording.ts';
+import {
+  formatTransactionCounts,
+  LEGEND,
+  explainEdges,
+  summarizeIsolation,
+  formatAnomalyTitle,
+  formatTransactions,
+} from './wording.ts';
 
 /**
  * Renders the result as one `<div class="isolation">` with all history text escaped. It uses no
@@ -11,7 +18,7 @@ import { countsOf, LEGEND, sentencesOf, summaryOf, titleOf, transactionsOf } fro
 export function isolationHtml(result: IsolationResult): string {
   const hasCycle = result.anomalies.some(({ edges }) => edges.length > 0);
   const children = [
-    list([countsOf(result), ...summaryOf(result)]),
+    list([formatTransactionCounts(result), ...summarizeIsolation(result)]),
     ...(hasCycle ? [withText('p', LEGEND, 'legend')] : []),
     ...result.anomalies.map((anomaly) => example(anomaly, result)),
   ];
@@ -21,11 +28,11 @@ export function isolationHtml(result: IsolationResult): string {
 function example(anomaly: ReportedAnomaly, result: IsolationResult): XmlElement {
   const { edges, isAllowed, reasons } = anomaly;
   const children = [
-    withText('h3', titleOf(anomaly, result)),
+    withText('h3', formatAnomalyTitle(anomaly, result)),
     ...(edges.length === 0 ? [] : [cycleSvg(edges)]),
-    list(sentencesOf(anomaly)),
+    list(explainEdges(anomaly)),
     ...reasons.map((reason) => withText('p', reason)),
-    ...transactionsOf(anomaly).map((line) => withText('p', line, 'transaction')),
+    ...formatTransactions(anomaly).map((line) => withText('p', line, 'transaction')),
   ];
   return { name: 'article', attributes: { class: isAllowed ? 'doubt' : 'bad' }, children };
 }
@@ -35,5 +42,5 @@ function list(lines: readonly string[]): XmlElement {
 }
 
 function withText(name: string, text: string, className?: string): XmlElement {
-  return { name, attributes: { class: className }, text: printable(shortened(text, 2000)) };
+  return { name, attributes: { class: className }, text: sanitizeLine(truncate(text, 2000)) };
 }

@@ -1,14 +1,14 @@
 import type { IsolationResult } from '../../../checker/index.ts';
-import { fenced, plain } from '../markdown.ts';
+import { codeBlock, escapeMarkdown } from '../markdown.ts';
 import { cycleText } from './picture.ts';
 import {
-  countsOf,
+  formatTransactionCounts,
   isolationHeadline,
   LEGEND,
-  sentencesOf,
-  summaryOf,
-  titleOf,
-  transactionsOf,
+  explainEdges,
+  summarizeIsolation,
+  formatAnomalyTitle,
+  formatTransactions,
 } from './wording.ts';
 
 const PICTURE_WIDTH = 100;
@@ -17,19 +17,19 @@ const PICTURE_WIDTH = 100;
 export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
     [`# ${isolationHeadline(result)}: ${result.isolation}`],
-    listed([countsOf(result), ...summaryOf(result)]),
+    listed([formatTransactionCounts(result), ...summarizeIsolation(result)]),
     result.anomalies.some(({ edges }) => edges.length > 0) ? [LEGEND] : [],
     ...result.anomalies.flatMap((anomaly) => [
-      [`## ${titleOf(anomaly, result)}`],
-      anomaly.edges.length === 0 ? [] : fenced(cycleText(anomaly.edges, PICTURE_WIDTH)),
-      listed(sentencesOf(anomaly)),
-      ...anomaly.reasons.map((reason) => [plain(reason)]),
-      fenced(transactionsOf(anomaly)),
+      [`## ${formatAnomalyTitle(anomaly, result)}`],
+      anomaly.edges.length === 0 ? [] : codeBlock(cycleText(anomaly.edges, PICTURE_WIDTH)),
+      listed(explainEdges(anomaly)),
+      ...anomaly.reasons.map((reason) => [escapeMarkdown(reason)]),
+      codeBlock(formatTransactions(anomaly)),
     ]),
   ];
   return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');
 }
 
 function listed(lines: readonly string[]): readonly string[] {
-  return lines.map((line) => `- ${plain(line)}`);
+  return lines.map((line) => `- ${escapeMarkdown(line)}`);
 }

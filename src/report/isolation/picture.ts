@@ -1,32 +1,32 @@
 import type { ReportedEdge } from '../../../checker/index.ts';
-import { printable } from '../markdown.ts';
+import { sanitizeLine } from '../markdown.ts';
 import type { XmlElement } from '../xml.ts';
 import { EDGE_NAMES } from './wording.ts';
 
-const STOPS_MAX = 6;
+const CYCLE_NODES_MAX = 6;
 const KEY_LENGTH_MAX = 12;
 
 /** One transaction of a cycle and the label of its outgoing edge. */
-interface Stop {
+interface CycleNode {
   readonly name: string;
   readonly label: string;
 }
 
 /** Converts edges to diagram nodes. A long cycle loses its middle, and a long key its start. */
-function stopsOf(edges: readonly ReportedEdge[]): readonly Stop[] {
+function toCycleNodes(edges: readonly ReportedEdge[]): readonly CycleNode[] {
   const stops = edges.map(({ from, type, key }) => {
     const whole = key ?? '';
     const short = whole.length > KEY_LENGTH_MAX ? `..${whole.slice(2 - KEY_LENGTH_MAX)}` : whole;
-    return { name: `T${from + 1}`, label: printable(`${EDGE_NAMES[type]} ${short}`).trim() };
+    return { name: `T${from + 1}`, label: sanitizeLine(`${EDGE_NAMES[type]} ${short}`).trim() };
   });
-  if (stops.length <= STOPS_MAX) return stops;
+  if (stops.length <= CYCLE_NODES_MAX) return stops;
   const gap = { name: '...', label: stops.at(-3)?.label ?? '' };
-  return [...stops.slice(0, STOPS_MAX - 3), gap, ...stops.slice(-2)];
+  return [...stops.slice(0, CYCLE_NODES_MAX - 3), gap, ...stops.slice(-2)];
 }
 
 /** Draws a cycle in ASCII: horizontally if it fits `width`, otherwise vertically. */
 export function cycleText(edges: readonly ReportedEdge[], width: number): readonly string[] {
-  const stops = stopsOf(edges);
+  const stops = toCycleNodes(edges);
   const last = stops.at(-1);
   if (last === undefined) return [];
   const arrows = stops.slice(0, -1).map(({ name, label }) => `${name} --${label}--`);
@@ -48,7 +48,7 @@ const [RADIUS, PITCH, TOP, BOTTOM] = [20, 180, 26, 84];
 
 /** Draws a cycle as SVG. It inherits the text colour and needs no style sheet. */
 export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
-  const stops = stopsOf(edges);
+  const stops = toCycleNodes(edges);
   const width = 2 * TOP + (stops.length - 1) * PITCH;
   const children = stops.flatMap(({ name, label }, i) => {
     const x = TOP + i * PITCH;
@@ -56,14 +56,14 @@ export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
       i < stops.length - 1
         ? [
             line(`M${x + RADIUS} ${TOP}H${x + PITCH - RADIUS - 2}m-8 -5l8 5l-8 5`),
-            words(label, x + PITCH / 2, TOP - 8),
+            svgText(label, x + PITCH / 2, TOP - 8),
           ]
         : [
             line(`M${x} ${TOP + RADIUS}V${BOTTOM}H${TOP}V${TOP + RADIUS + 2}m-5 8l5 -8l5 8`),
-            words(label, width / 2, BOTTOM - 8),
+            svgText(label, width / 2, BOTTOM - 8),
           ];
-    const circle = { name: 'circle', attributes: { cx: x, cy: TOP, r: RADIUS, ...STROKE } };
-    return [circle, words(name, x, TOP + 5), ...arrow];
+    const circle = { name: 'circle', attributes: { cx: x, cy: TOP, r: RADIUS, ...LINE_STYLE } };
+    return [circle, svgText(name, x, TOP + 5), ...arrow];
   });
   const attributes = {
     viewBox: `0 0 ${width} ${BOTTOM + 6}`,
@@ -77,12 +77,12 @@ export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
   return { name: 'svg', attributes, children };
 }
 
-const STROKE = { fill: 'none', stroke: 'currentColor', 'stroke-width': 1.5 } as const;
+const LINE_STYLE = { fill: 'none', stroke: 'currentColor', 'stroke-width': 1.5 } as const;
 
 function line(d: string): XmlElement {
-  return { name: 'path', attributes: { d, ...STROKE } };
+  return { name: 'path', attributes: { d, ...LINE_STYLE } };
 }
 
-function words(text: string, x: number, y: number): XmlElement {
+function svgText(text: string, x: number, y: number): XmlElement {
   return { name: 'text', attributes: { x, y }, text };
 }

@@ -6,8 +6,8 @@ import {
 } from '../../../checker/index.ts';
 import {
   checkText,
-  linesOf,
-  shortly,
+  toJsonLines,
+  parseTransactions,
 } from '../../../checker/transactions/testing/small-history.ts';
 import { isolationHtml } from './html.ts';
 import { isolationMarkdown } from './markdown.ts';
@@ -15,7 +15,7 @@ import { cycleText } from './picture.ts';
 import { isolationText } from './text.ts';
 
 function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
-  const lines = linesOf(shortly(['rx ay1', 'ry ax1'], { isConcurrent: true }));
+  const lines = toJsonLines(parseTransactions(['rx ay1', 'ry ax1'], { isConcurrent: true }));
   const result = judgeIsolation(
     checkText(lines.replaceAll('"x"', JSON.stringify(key))).history,
     level,

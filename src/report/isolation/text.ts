@@ -1,14 +1,14 @@
 import type { IsolationResult } from '../../../checker/index.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { cycleText } from './picture.ts';
 import {
-  countsOf,
+  formatTransactionCounts,
   isolationHeadline,
-  sentencesOf,
-  summaryOf,
-  titleOf,
-  transactionsOf,
+  explainEdges,
+  summarizeIsolation,
+  formatAnomalyTitle,
+  formatTransactions,
 } from './wording.ts';
 
 /** All anomalies are named, but only this many are shown with an example. */
@@ -25,27 +25,27 @@ export function isolationText(
   const time = elapsedNs === undefined ? '' : ` · decided in ${formatDuration(elapsedNs)}`;
   const lines = [
     `${isolationHeadline(result)}  ${result.isolation}`,
-    ...indented([
-      countsOf(result) + time,
-      ...summaryOf(result),
+    ...indent([
+      formatTransactionCounts(result) + time,
+      ...summarizeIsolation(result),
       ...notes.map((its) => `note: ${its}`),
     ]),
   ];
   for (const anomaly of result.anomalies.slice(0, EXAMPLES_MAX)) {
     const evidence = [
-      ...indented(cycleText(anomaly.edges, PICTURE_WIDTH)),
-      ...sentencesOf(anomaly),
+      ...indent(cycleText(anomaly.edges, PICTURE_WIDTH)),
+      ...explainEdges(anomaly),
       ...anomaly.reasons,
-      ...transactionsOf(anomaly),
+      ...formatTransactions(anomaly),
     ];
-    lines.push('', `${titleOf(anomaly, result)}:`, ...indented(evidence));
+    lines.push('', `${formatAnomalyTitle(anomaly, result)}:`, ...indent(evidence));
   }
   const more = result.anomalies.length - EXAMPLES_MAX;
   if (more > 0) lines.push('', `… and ${more} more (gong check --explain shows all)`);
   // Keys and values come from the history and may contain line breaks.
-  return `${lines.map(onOneLine).join('\n')}\n`;
+  return `${lines.map(escapeToOneLine).join('\n')}\n`;
 }
 
-function indented(lines: readonly string[]): readonly string[] {
+function indent(lines: readonly string[]): readonly string[] {
   return lines.map((line) => `  ${line}`);
 }

@@ -12,17 +12,17 @@ export function isolationHeadline({ valid, completed }: IsolationResult): string
   return completed === 0 ? 'NOTHING PROVED' : 'ISOLATION KEPT';
 }
 
-export function countsOf({ completed, crashed, failed }: IsolationResult): string {
+export function formatTransactionCounts({ completed, crashed, failed }: IsolationResult): string {
   return `${plural(completed, 'transaction')} committed, ${crashed} with unknown outcome, ${failed} aborted`;
 }
 
 /** Returns one line each for the strongest levels, the undecided levels and the anomaly names. */
-export function summaryOf(result: IsolationResult): readonly string[] {
+export function summarizeIsolation(result: IsolationResult): readonly string[] {
   const { anomalies, caveat, isolation } = result;
-  const lines = caveat === undefined ? levelsOf(result) : [caveat];
+  const lines = caveat === undefined ? describeLevels(result) : [caveat];
   for (const [isAllowed, some] of Map.groupBy(anomalies, (its) => its.isAllowed)) {
     const verb = isAllowed ? 'allows' : 'forbids';
-    lines.push(`anomalies that ${isolation} ${verb}: ${some.map(nameOf).join(', ')}`);
+    lines.push(`anomalies that ${isolation} ${verb}: ${some.map(formatAnomalyName).join(', ')}`);
   }
   return lines;
 }
@@ -35,7 +35,12 @@ const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
   memory: `The search for a write order ran out of memory. ${RAISE_BUDGET}`,
 };
 
-function levelsOf({ completed, levels, strongest, unknownReasons }: IsolationResult): string[] {
+function describeLevels({
+  completed,
+  levels,
+  strongest,
+  unknownReasons,
+}: IsolationResult): string[] {
   if (completed === 0) return [];
   const open = ISOLATION_LEVELS.filter((level) => levels[level] === 'unknown');
   // Stored verdicts of earlier versions have no reasons.
@@ -44,33 +49,36 @@ function levelsOf({ completed, levels, strongest, unknownReasons }: IsolationRes
     ([reason, some]) => `undecided: ${some.join(', ')}. ${UNKNOWN_REASONS[reason]}`,
   );
   if (open.includes('read-uncommitted')) return undecided;
-  const kept = `strongest isolation level satisfied: ${strongest.join(' and ') || 'none'}`;
-  return [kept, ...undecided];
+  const satisfied = `strongest isolation level satisfied: ${strongest.join(' and ') || 'none'}`;
+  return [satisfied, ...undecided];
 }
 
-function nameOf({ name, knownAs }: ReportedAnomaly): string {
+function formatAnomalyName({ name, knownAs }: ReportedAnomaly): string {
   return knownAs === null ? name : `${name} (${knownAs})`;
 }
 
-export function titleOf(anomaly: ReportedAnomaly, { isolation }: IsolationResult): string {
+export function formatAnomalyTitle(
+  anomaly: ReportedAnomaly,
+  { isolation }: IsolationResult,
+): string {
   const { breaks, count, isAllowed } = anomaly;
   const times = count === null || count === 1 ? '' : `, found ${count} times`;
   const allowed = isAllowed ? `; ${isolation} allows it` : '';
-  return `${nameOf(anomaly)} violates ${breaks.join(' and ')}${times}${allowed}`;
+  return `${formatAnomalyName(anomaly)} violates ${breaks.join(' and ')}${times}${allowed}`;
 }
 
 /** Returns the transactions of an anomaly, labelled T1, T2 and so on. */
-export function transactionsOf({ transactions }: ReportedAnomaly): readonly string[] {
-  return bounded(transactions.map((text, i) => `T${i + 1}  ${text}`));
+export function formatTransactions({ transactions }: ReportedAnomaly): readonly string[] {
+  return elideMiddle(transactions.map((text, i) => `T${i + 1}  ${text}`));
 }
 
 /** Returns the explanation of each edge, without the middle of a long cycle. */
-export function sentencesOf({ sentences, omittedEdges }: ReportedAnomaly): readonly string[] {
-  return bounded(sentences, omittedEdges);
+export function explainEdges({ sentences, omittedEdges }: ReportedAnomaly): readonly string[] {
+  return elideMiddle(sentences, omittedEdges);
 }
 
 /** @param omitted - the number of lines that the result itself already omits */
-function bounded(lines: readonly string[], omitted: number = 0): readonly string[] {
+function elideMiddle(lines: readonly string[], omitted: number = 0): readonly string[] {
   if (lines.length <= LINES_MAX) return lines;
   const half = LINES_MAX / 2;
   const inJson = omitted === 0 ? 'all' : `${lines.length - LINES_MAX} of them`;

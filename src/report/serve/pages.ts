@@ -20,11 +20,11 @@ function page(title: string, body: Html): string {
   return renderHtmlPage({ title, style: { href: '/style.css' }, body });
 }
 
-/** @param hasNights - true if the results directory contains nightly reports */
+/** @param hasNightlyReports - true if the results directory contains nightly reports */
 export function runsPage(
   found: RunPage,
   filter: RunFilter,
-  { size, hasNights }: { readonly size: number; readonly hasNights: boolean },
+  { size, hasNightlyReports }: { readonly size: number; readonly hasNightlyReports: boolean },
 ): string {
   const { runs, hasMore, total } = found;
   const options = Object.entries({
@@ -57,9 +57,9 @@ export function runsPage(
       </form>
       <p>
         ${total} runs in total; showing ${shown}.
-        ${hasNights ? html`See also the <a href="/runs/nights/">nightly reports</a>.` : ''}
+        ${hasNightlyReports ? html`See also the <a href="/runs/nights/">nightly reports</a>.` : ''}
       </p>
-      ${trend(runs)}
+      ${renderTrend(runs)}
       <form class="runs" action="/side-by-side">
         <table>
           <thead>
@@ -100,9 +100,10 @@ interface Column {
   readonly cell: (run: ListedRun) => Html;
 }
 
-const plain = (text: string | number | null): Html => html`<td>${text ?? '?'}</td>`;
-const number = (text: string | null): Html => html`<td class="number">${text ?? '?'}</td>`;
-const duration = (ns: number | null): Html => number(ns === null ? null : formatDuration(ns));
+const textCell = (text: string | number | null): Html => html`<td>${text ?? '?'}</td>`;
+const numberCell = (text: string | null): Html => html`<td class="number">${text ?? '?'}</td>`;
+const durationCell = (ns: number | null): Html =>
+  numberCell(ns === null ? null : formatDuration(ns));
 
 const COLUMNS: readonly Column[] = [
   {
@@ -130,23 +131,23 @@ const COLUMNS: readonly Column[] = [
     title: 'verdict',
     cell: (run) => html`<td class="${verdictOf(run)}">${verdictText(run)}</td>`,
   },
-  { title: 'exit', cell: ({ exit, meaning }) => plain(`${exit ?? ''} ${meaning}`.trim()) },
-  { title: 'workload', cell: ({ workload }) => plain(workload) },
+  { title: 'exit', cell: ({ exit, meaning }) => textCell(`${exit ?? ''} ${meaning}`.trim()) },
+  { title: 'workload', cell: ({ workload }) => textCell(workload) },
   {
     title: 'target',
     cell: ({ target, nodes, plantedBug }) =>
-      plain(`${target ?? '?'} × ${nodes ?? '?'}${plantedBug === null ? '' : `, ${plantedBug}`}`),
+      textCell(`${target ?? '?'} × ${nodes ?? '?'}${plantedBug === null ? '' : `, ${plantedBug}`}`),
   },
-  { title: 'faults', cell: ({ nemesis }) => plain(nemesis) },
-  { title: 'set', cell: ({ set }) => plain(set.join(' ')) },
+  { title: 'faults', cell: ({ nemesis }) => textCell(nemesis) },
+  { title: 'set', cell: ({ set }) => textCell(set.join(' ')) },
   {
     title: 'ok/s',
     isNumber: true,
-    cell: ({ okPerSecond }) => number(okPerSecond === null ? null : okPerSecond.toFixed(0)),
+    cell: ({ okPerSecond }) => numberCell(okPerSecond === null ? null : okPerSecond.toFixed(0)),
   },
-  { title: 'p99', isNumber: true, cell: ({ p99Ns }) => duration(p99Ns) },
-  { title: 'duration', isNumber: true, cell: ({ durationNs }) => duration(durationNs) },
-  { title: 'seed', isNumber: true, cell: ({ seed }) => number(seed) },
+  { title: 'p99', isNumber: true, cell: ({ p99Ns }) => durationCell(p99Ns) },
+  { title: 'duration', isNumber: true, cell: ({ durationNs }) => durationCell(durationNs) },
+  { title: 'seed', isNumber: true, cell: ({ seed }) => numberCell(seed) },
 ];
 
 /** Returns a name such as `nightly/20261221T141223Z-1`. */
@@ -161,7 +162,7 @@ function addressOf(run: ListedRun): string {
 const BAR = { width: 10, height: 60 } as const;
 
 /** Draws the throughput of the listed runs as a bar chart, oldest first. */
-function trend(runs: readonly ListedRun[]): Html {
+function renderTrend(runs: readonly ListedRun[]): Html {
   const known = runs.filter(({ okPerSecond }) => okPerSecond !== null).toReversed();
   if (known.length < 2) return html``;
   const most = Math.max(...known.map(({ okPerSecond }) => okPerSecond ?? 0), 1);

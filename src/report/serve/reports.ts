@@ -1,14 +1,20 @@
-import { lastHeardOf, type NamedRun, pageOf, readRunRecord, sideBySidePage } from '../index.ts';
+import {
+  timeSinceLastWrite,
+  type NamedRun,
+  renderReportPage,
+  readRunRecord,
+  sideBySidePage,
+} from '../index.ts';
 import { findFile } from './run-files.ts';
 
 /** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */
-const FOLLOWING_S_MIN = 2;
-const FOLLOWING_SHARE = 5;
+const REFRESH_S_MIN = 2;
+const REFRESH_TO_RENDER_RATIO = 5;
 
-export interface MadeReport {
+export interface RenderedReport {
   readonly text: string;
   /** The reload interval in seconds; undefined if the page should not reload. */
-  readonly againS?: number;
+  readonly refreshS?: number;
 }
 
 /**
@@ -18,24 +24,27 @@ export interface MadeReport {
  * @param isFollowed - whether the page of a run in progress reloads automatically
  * @throws UserError (`usage`) if the directory contains no run
  */
-export async function makeReport(directory: string, isFollowed: boolean): Promise<MadeReport> {
+export async function makeReport(directory: string, isFollowed: boolean): Promise<RenderedReport> {
   const beganMs = performance.now();
   const record = await readRunRecord(directory);
-  const heardOf = await lastHeardOf(record);
-  if (heardOf === undefined) return pageOf(record);
-  const { text } = await pageOf(record, {}, underWay(heardOf, isFollowed));
+  const idleTime = await timeSinceLastWrite(record);
+  if (idleTime === undefined) return renderReportPage(record);
+  const { text } = await renderReportPage(record, {}, inProgressOverrides(idleTime, isFollowed));
   if (!isFollowed) return { text };
-  const seconds = Math.ceil((FOLLOWING_SHARE * (performance.now() - beganMs)) / 1000);
-  return { text, againS: Math.max(FOLLOWING_S_MIN, seconds) };
+  const seconds = Math.ceil((REFRESH_TO_RENDER_RATIO * (performance.now() - beganMs)) / 1000);
+  return { text, refreshS: Math.max(REFRESH_S_MIN, seconds) };
 }
 
-function underWay(heardOf: string, isFollowed: boolean): Parameters<typeof pageOf>[2] {
+function inProgressOverrides(
+  idleTime: string,
+  isFollowed: boolean,
+): Parameters<typeof renderReportPage>[2] {
   return {
     title: 'in progress: Gong',
     headline: 'IN PROGRESS',
     // Missing files are normal while the run is in progress.
     findings: [],
-    explanation: `The run is in progress and will be checked when it ends. Its last output was ${heardOf} ago.`,
+    explanation: `The run is in progress and will be checked when it ends. Its last output was ${idleTime} ago.`,
     following: isFollowed
       ? { text: 'This page reloads automatically. Stop reloading.', href: '?still' }
       : { text: 'Reload automatically.', href: '?' },

@@ -18,7 +18,7 @@ export interface FoundFile {
  * @returns undefined if the file does not exist or must not be served
  */
 export async function findFile(root: string, requested: string): Promise<FoundFile | undefined> {
-  const names = requested.replace(/\/$/, '').split('/').map(decoded);
+  const names = requested.replace(/\/$/, '').split('/').map(decodeSegment);
   if (!names.every((name) => name !== undefined && isPlainName(name))) return undefined;
   try {
     const top = await realpath(root);
@@ -32,7 +32,7 @@ export async function findFile(root: string, requested: string): Promise<FoundFi
   }
 }
 
-function decoded(segment: string): string | undefined {
+function decodeSegment(segment: string): string | undefined {
   try {
     return decodeURIComponent(segment);
   } catch {
@@ -45,7 +45,7 @@ function isPlainName(name: string): boolean {
   return name !== '' && !/^\.\.?$/.test(name) && !/[/\\\u0000-\u001F]/.test(name);
 }
 
-const TYPES: Readonly<Record<string, string>> = {
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.json': 'application/json',
   '.svg': 'image/svg+xml',
@@ -55,6 +55,6 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** Returns the content type of a file. All other files of a run are plain text. */
-export function typeOf(file: string): string {
-  return TYPES[path.extname(file)] ?? 'text/plain; charset=utf-8';
+export function contentType(file: string): string {
+  return CONTENT_TYPES[path.extname(file)] ?? 'text/plain; charset=utf-8';
 }

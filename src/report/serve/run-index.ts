@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { type ListedRun, readListed, runDirectories } from '../index.ts';
+import { type ListedRun, readListedRun, listRunDirectories } from '../index.ts';
 
 export interface RunFilter {
   /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
@@ -18,7 +18,7 @@ export interface RunPage {
   readonly total: number;
 }
 
-const AT_ONCE = 16;
+const READ_CONCURRENCY = 16;
 
 /**
  * A cache of the runs in a results directory. It reads only the runs that a page needs, and rereads
@@ -33,26 +33,32 @@ export class RunIndex {
   }
 
   async page({ verdict, text, from }: RunFilter, size: number): Promise<RunPage> {
-    const directories = await runDirectories(this.#resultsDir);
-    const words = text.toLowerCase().split(/\s+/);
-    const fitting: ListedRun[] = [];
-    for (let i = 0; i < directories.length && fitting.length <= from + size; i += AT_ONCE) {
-      const some = directories.slice(i, i + AT_ONCE);
+    const directories = await listRunDirectories(this.#resultsDir);
+    const terms = text.toLowerCase().split(/\s+/);
+    const matching: ListedRun[] = [];
+    for (
+      let i = 0;
+      i < directories.length && matching.length <= from + size;
+      i += READ_CONCURRENCY
+    ) {
+      const some = directories.slice(i, i + READ_CONCURRENCY);
       const runs = await Promise.all(some.map((directory) => this.#read(directory)));
-      fitting.push(
-        ...runs.filter((run) => run !== undefined).filter((run) => fits(run, verdict, words)),
+      matching.push(
+        ...runs
+          .filter((run) => run !== undefined)
+          .filter((run) => matchesFilter(run, verdict, terms)),
       );
     }
     return {
-      runs: fitting.slice(from, from + size),
-      hasMore: fitting.length > from + size,
+      runs: matching.slice(from, from + size),
+      hasMore: matching.length > from + size,
       total: directories.length,
     };
   }
 
   /** Reads all runs in advance, so that the first search is fast. */
   async readAhead(signal: AbortSignal): Promise<void> {
-    for (const directory of await runDirectories(this.#resultsDir)) {
+    for (const directory of await listRunDirectories(this.#resultsDir)) {
       if (signal.aborted) return;
       await this.#read(directory);
     }
@@ -68,21 +74,21 @@ export class RunIndex {
     if (changedMs === undefined) return undefined;
     const known = this.#known.get(directory);
     if (known?.changedMs === changedMs) return known.run;
-    const run = await readListed(directory);
+    const run = await readListedRun(directory);
     // An unfinished run is not cached, because it can change without changing its directory.
     if (run.exit !== null) this.#known.set(directory, { changedMs, run });
     return run;
   }
 }
 
-function fits(run: ListedRun, verdict: string, words: readonly string[]): boolean {
+function matchesFilter(run: ListedRun, verdict: string, terms: readonly string[]): boolean {
   const known = ['valid', 'invalid', 'unknown', 'none'];
   if (known.includes(verdict) && verdict !== verdictOf(run)) return false;
   const { directory, workload, target, nemesis, plantedBug, seed, meaning, set } = run;
   const suite = path.basename(path.dirname(directory));
-  const told = [suite, path.basename(directory), workload, target, nemesis, plantedBug, seed];
-  const all = [...told, meaning, ...set].join(' ').toLowerCase();
-  return words.every((word) => all.includes(word));
+  const fields = [suite, path.basename(directory), workload, target, nemesis, plantedBug, seed];
+  const all = [...fields, meaning, ...set].join(' ').toLowerCase();
+  return terms.every((word) => all.includes(word));
 }
 
 export function verdictOf({ valid }: ListedRun): 'valid' | 'invalid' | 'unknown' | 'none' {

@@ -7,7 +7,7 @@ import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { filesPage, runsPage } from './pages.ts';
 import { makeReport, makeSideBySide } from './reports.ts';
-import { findFile, type FoundFile, typeOf } from './run-files.ts';
+import { findFile, type FoundFile, contentType } from './run-files.ts';
 import { type RunFilter, RunIndex } from './run-index.ts';
 import { STYLE } from '../html/style.ts';
 import { hashSource } from '../html/shell.ts';
@@ -16,7 +16,7 @@ const HOST = '127.0.0.1';
 const PAGE_SIZE = 100;
 /** The policy of a page and the style of an image are searched for in this many leading bytes. */
 const HEAD_BYTES = 1 << 16;
-const OWN_POLICY =
+const DEFAULT_POLICY =
   "default-src 'none'; style-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 export interface RunServer extends AsyncDisposable {
@@ -35,10 +35,10 @@ export interface RunServer extends AsyncDisposable {
 export async function serveRuns(resultsDir: string, port: number): Promise<RunServer> {
   const site = { resultsDir, runs: new RunIndex(resultsDir) };
   const server = http.createServer((request, response) => {
-    answer(site, request, response).catch((error: unknown) => {
+    handleRequest(site, request, response).catch((error: unknown) => {
       // A browser that disconnects during a download is not an error.
       if (response.headersSent) response.destroy();
-      else refuse(response, statusOf(error), errorMessage(error));
+      else sendError(response, statusOf(error), errorMessage(error));
     });
   });
   const listening = Promise.withResolvers<void>();
@@ -83,7 +83,7 @@ interface Site {
   readonly runs: RunIndex;
 }
 
-async function answer(
+async function handleRequest(
   site: Site,
   request: http.IncomingMessage,
   response: http.ServerResponse,
@@ -91,11 +91,11 @@ async function answer(
   response.setHeader('x-content-type-options', 'nosniff');
   response.setHeader('referrer-policy', 'no-referrer');
   response.setHeader('cross-origin-resource-policy', 'same-origin');
-  response.setHeader('content-security-policy', OWN_POLICY);
-  if (!isOwnHost(request)) return refuse(response, 403, 'invalid Host header');
+  response.setHeader('content-security-policy', DEFAULT_POLICY);
+  if (!isOwnHost(request)) return sendError(response, 403, 'invalid Host header');
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD');
-    return refuse(response, 405, 'method not allowed: the server is read-only');
+    return sendError(response, 405, 'method not allowed: the server is read-only');
   }
   // The path is split by hand, because `URL` would resolve `..` before it could be rejected.
   const [target = '/', query = ''] = (request.url ?? '/').split('?', 2);
@@ -109,12 +109,12 @@ async function answer(
   if (found === undefined && inRuns?.endsWith('/report.html') === true) {
     const run = await findFile(site.resultsDir, inRuns.slice(0, -'/report.html'.length));
     if (run?.isDirectory === true) {
-      const { text, againS } = await makeReport(run.file, query !== 'still');
-      if (againS !== undefined) response.setHeader('refresh', String(againS));
+      const { text, refreshS } = await makeReport(run.file, query !== 'still');
+      if (refreshS !== undefined) response.setHeader('refresh', String(refreshS));
       return sendReport(text, response);
     }
   }
-  if (found === undefined) return refuse(response, 404, 'page not found');
+  if (found === undefined) return sendError(response, 404, 'page not found');
   if (!found.isDirectory) return sendFile(found, query === 'download', request, response);
   if (target.endsWith('/')) return sendDirectory(found, target, response);
   response.writeHead(308, { location: `${target}/` }).end();
@@ -138,17 +138,17 @@ async function sendRuns(
     from: Number.isSafeInteger(from) && from > 0 ? from : 0,
   };
   const found = await runs.page(filter, PAGE_SIZE);
-  const hasNights = existsSync(path.join(resultsDir, 'nights'));
+  const hasNightlyReports = existsSync(path.join(resultsDir, 'nights'));
   send(
     response,
     'text/html; charset=utf-8',
-    runsPage(found, filter, { size: PAGE_SIZE, hasNights }),
+    runsPage(found, filter, { size: PAGE_SIZE, hasNightlyReports }),
   );
 }
 
 /** Sends a report with the content security policy that it declares. */
 function sendReport(text: string, response: http.ServerResponse): void {
-  response.setHeader('content-security-policy', policyIn(text));
+  response.setHeader('content-security-policy', declaredPolicy(text));
   send(response, 'text/html; charset=utf-8', text);
 }
 
@@ -158,10 +158,10 @@ async function sendSideBySide(
   response: http.ServerResponse,
 ): Promise<void> {
   if (names.length !== 2) {
-    return refuse(response, 400, `select exactly two runs, not ${names.length}`);
+    return sendError(response, 400, `select exactly two runs, not ${names.length}`);
   }
   const text = await makeSideBySide(resultsDir, names);
-  if (text === undefined) refuse(response, 404, 'one of the selected runs does not exist');
+  if (text === undefined) sendError(response, 404, 'one of the selected runs does not exist');
   else sendReport(text, response);
 }
 
@@ -186,8 +186,8 @@ async function sendFile(
   { method }: http.IncomingMessage,
   response: http.ServerResponse,
 ): Promise<void> {
-  const type = typeOf(file);
-  response.setHeader('content-security-policy', await policyOf(file));
+  const type = contentType(file);
+  response.setHeader('content-security-policy', await choosePolicy(file));
   if (isDownload) {
     const run = path.basename(path.dirname(file));
     const name = encodeURIComponent(`${run}-${path.basename(file)}`);
@@ -204,13 +204,13 @@ async function sendFile(
  * Returns the content security policy for a file. A report declares its own scripts by hash, an SVG
  * image may use its inline styles, and all other files are sandboxed.
  */
-async function policyOf(file: string): Promise<string> {
+async function choosePolicy(file: string): Promise<string> {
   const extension = path.extname(file);
   if (extension !== '.html' && extension !== '.svg') return "default-src 'none'; sandbox";
   await using handle = await open(file);
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
   const head = buffer.toString('utf8', 0, bytesRead);
-  if (extension === '.html') return policyIn(head);
+  if (extension === '.html') return declaredPolicy(head);
   const hashes = Array.from(head.matchAll(/<style>([^<]*)<\/style>/g), ([, style = '']) =>
     hashSource(style),
   );
@@ -218,7 +218,7 @@ async function policyOf(file: string): Promise<string> {
 }
 
 /** Returns the policy that a page declares, or a sandbox if it declares none or an unsafe one. */
-function policyIn(text: string): string {
+function declaredPolicy(text: string): string {
   const own = /<meta http-equiv="Content-Security-Policy" content="([^"<>]*)"\s*\/?>/i.exec(
     text,
   )?.[1];
@@ -234,7 +234,7 @@ function send(response: http.ServerResponse, type: string, text: string): void {
   response.end(text);
 }
 
-function refuse(response: http.ServerResponse, status: number, why: string): void {
+function sendError(response: http.ServerResponse, status: number, why: string): void {
   const text = `${why}\n`;
   response.writeHead(status, {
     'content-type': 'text/plain; charset=utf-8',

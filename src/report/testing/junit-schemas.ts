@@ -5,7 +5,7 @@ import { validateXML } from 'xmllint-wasm';
 const TESTDATA = join(import.meta.dirname, '../testdata');
 export const SCHEMAS: readonly string[] = ['jenkins-junit.xsd', 'junit-ant.xsd'];
 
-export async function objections(xml: string): Promise<readonly string[]> {
+export async function validateJunit(xml: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const name of SCHEMAS) {
     const schema = readFileSync(join(TESTDATA, name), 'utf8');

@@ -1,6 +1,6 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { RunStatistics } from '../../analysis/statistics/run-statistics.ts';
-import { writeJson } from '../../results/whole-file.ts';
+import { writeJson } from '../../results/atomic-file.ts';
 import { type SampleRun, sampleRun } from './sample-run.ts';
 
 const LINES_AT_ONCE = 20_000;

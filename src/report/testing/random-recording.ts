@@ -5,9 +5,9 @@ import {
   type Json,
   type Model,
 } from '../../../checker/index.ts';
-import { falsifiedHistory } from '../../../checker/testing/falsified.ts';
+import { generateCorruptedEvents } from '../../../checker/testing/corrupted-events.ts';
 import { mulberry32 } from '../../../checker/testing/generate.ts';
-import type { Reading } from '../../analysis/histories/read.ts';
+import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
@@ -47,7 +47,7 @@ export interface Recording {
   readonly model: Model;
   readonly style: (typeof STYLES)[number];
   readonly text: string;
-  readonly reading: Reading;
+  readonly reading: HistoryReadSettings;
   readonly events: readonly RecordedEvent[];
   readonly operations: readonly RecordedPair[];
   readonly faults: readonly RecordedPair[];
@@ -64,9 +64,9 @@ export function randomRecording(name: string, seed: number): Recording {
   const model = defined(MODELS.get(name), 'a model');
   const random = mulberry32(seed ^ 0x5eed);
   const style = pick(random, STYLES);
-  const served = withNodes(falsifiedHistory(name, seed), random);
+  const served = assignNodes(generateCorruptedEvents(name, seed), random);
   let time = 0;
-  const timed = (style === 'intervals' ? served : withFaults(served, random)).map(
+  const timed = (style === 'intervals' ? served : insertFaults(served, random)).map(
     (event, index): RecordedEvent => {
       if (index > 0) time += Math.ceil(random() * 9) * MILLISECOND;
       return { ...event, index, time, line: index + 1 };
@@ -77,7 +77,7 @@ export function randomRecording(name: string, seed: number): Recording {
       ? writeIntervals(timed, random)
       : { text: timed.map((event) => writeEvent(event, style)).join(''), events: timed };
   const state = random() < 0.25 ? INITIAL_STATES[name] : undefined;
-  const reading: Reading = {
+  const reading: HistoryReadSettings = {
     ...(style === 'intervals' && { timeUnit: 'ms' }),
     ...(style === 'named' && { timeUnit: 'ns' }),
     ...(state !== undefined && { firstStates: { all: { type: 'known', state } } }),
@@ -86,7 +86,7 @@ export function randomRecording(name: string, seed: number): Recording {
   return { model, style, text, reading, events, operations, faults };
 }
 
-function withNodes(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+function assignNodes(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   return events.map((event) => {
     const node = defined(NODES[Number(event.process) % NODES.length], 'a node');
     const isServed = event.type === 'ok' && random() < 0.7;
@@ -95,7 +95,7 @@ function withNodes(events: readonly HistoryEvent[], random: Random): readonly Hi
 }
 
 /** Inserts faults that may overlap, may never heal and may have no number. */
-function withFaults(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+function insertFaults(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   const isNumbered = random() < 0.7;
   const open = new Map<string, number>();
   return events.flatMap((event, at) => {

@@ -1,6 +1,6 @@
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/history/json.ts';
-import { claimed } from '../../../checker/testing/claims.ts';
+import { verifyExplanation } from '../../../checker/testing/verify-explanation.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import {
@@ -106,13 +106,13 @@ export class RecordedFacts {
   }
 
   /** Checks every claim of a one-sentence explanation about a key. @throws if one is untrue */
-  checkSentence(sentence: string, key: string | null): void {
+  checkExplanation(explanation: string, key: string | null): void {
     const { events, style } = this.recording;
     const wrongNotation = this.isTimed ? /\bline \d/ : /\d (?:n|µ|m)?s\b/;
-    if (wrongNotation.test(sentence) || (style === 'named' && /process \d/.test(sentence))) {
-      throw new Error(`the file has no such notation: ${sentence}`);
+    if (wrongNotation.test(explanation) || (style === 'named' && /process \d/.test(explanation))) {
+      throw new Error(`the file has no such notation: ${explanation}`);
     }
-    const standard = sentence
+    const standard = explanation
       .replaceAll('client-', 'process ')
       .replaceAll(/\b(in )?line (\d+)/g, (_, at: string | undefined, line: string) => {
         const { time } = defined(events[Number(line) - 1], `line ${line} exists`);
@@ -128,7 +128,7 @@ export class RecordedFacts {
       .replaceAll('at the beginning', `by process ${INITIAL_PROCESS} at 0.000 s`);
     const ofKey = events.filter((each) => each.process !== 'nemesis' && (each.key ?? null) === key);
     const moved = ofKey.map((event) => ({ ...event, time: event.time + SECOND }));
-    claimed(standard, [...this.#initialEvents(), ...moved]);
+    verifyExplanation(standard, [...this.#initialEvents(), ...moved]);
   }
 
   /** The initial state as the operation that produces it. */

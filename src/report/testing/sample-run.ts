@@ -12,16 +12,16 @@ import {
   RunStatistics,
   type RunStatisticsSnapshot,
 } from '../../analysis/statistics/run-statistics.ts';
-import { writeJson } from '../../results/whole-file.ts';
+import { writeJson } from '../../results/atomic-file.ts';
 
 /** A string with characters that need escaping in every report format. */
-export const NASTY = '=k|`_<b>&"\'\u0007\u202E\n::error::%,]]>';
+export const HOSTILE_TEXT = '=k|`_<b>&"\'\u0007\u202E\n::error::%,]]>';
 
 export interface SampleRun extends Disposable {
   readonly paths: RunPaths;
 }
 
-export interface SampleParts {
+export interface SampleOptions {
   /** If true, a read misses an acknowledged write while n1 is partitioned. */
   readonly isStale?: boolean;
   readonly key?: string;
@@ -96,7 +96,7 @@ function sampleHistory({
   isStale = false,
   key = 'k1',
   written = (number) => number,
-}: SampleParts): HistoryEvent[] {
+}: SampleOptions): HistoryEvent[] {
   const fault = { phase: 'start', fault: 0, shape: 'leader-minority', victims: ['n1'] };
   const write = { process: 0, f: 'write', key, node: 'n2' };
   const read = { process: 1, f: 'read', key, node: 'n1' };
@@ -166,22 +166,22 @@ function sampleStatistics(): RunStatisticsSnapshot {
 export const STATISTICS: RunStatisticsSnapshot = sampleStatistics();
 
 /** Creates a checked run directory like that of `gong run`. Disposal deletes it. */
-export async function sampleRun(parts: SampleParts = {}): Promise<SampleRun> {
+export async function sampleRun(options: SampleOptions = {}): Promise<SampleRun> {
   const base = mkdtempSync(join(tmpdir(), 'gong-report-'));
   const root = join(base, 'results', 'run', '20261121T082207Z-7');
   mkdirSync(root, { recursive: true });
   const paths = runPaths(root);
   await writeManifest(paths.manifest, MANIFEST);
-  writeFileSync(paths.history, sampleHistory(parts).map(writeJsonlLine).join(''));
+  writeFileSync(paths.history, sampleHistory(options).map(writeJsonlLine).join(''));
   const { verdict } = await judgeFile(paths.history, { model: MANIFEST.model, now: () => 0 });
   await writeJson(paths.verdict, verdict);
-  const { thresholds, gateFailures = [], outcome } = parts;
+  const { thresholds, gateFailures = [], outcome } = options;
   await writeJson(paths.stats, { ...STATISTICS, ...(thresholds && { thresholds }) });
   using log = new ClusterLog(paths.cluster);
   log.append({ time: 1, type: 'stage', stage: 'up' });
   log.append({ time: 9e9, type: 'fault', ...FAULT });
   for (const failure of gateFailures) log.append({ time: 9e9, type: 'gate', ...failure });
-  if (!('outcome' in parts) || outcome !== undefined) {
+  if (!('outcome' in options) || outcome !== undefined) {
     const exit = verdict.valid === false ? 1 : 0;
     log.append({ time: 1e10, type: 'outcome', ...OUTCOME, exit, ...outcome });
   }

@@ -1,4 +1,4 @@
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { FoundAnomaly } from '../../results/anomalies.ts';
 
 /** Formats a count such as `412 × stale-read`. */
@@ -17,6 +17,6 @@ export function describeAnomaly(anomaly: FoundAnomaly): string {
 /** Formats the violations by kind for the terminal; empty if there are none. */
 export function describeAnomalies(anomalies: readonly FoundAnomaly[] = []): string {
   if (anomalies.length === 0) return '';
-  const lines = anomalies.map((anomaly) => `  ${onOneLine(describeAnomaly(anomaly))}\n`);
+  const lines = anomalies.map((anomaly) => `  ${escapeToOneLine(describeAnomaly(anomaly))}\n`);
   return `\nviolations by kind:\n${lines.join('')}`;
 }

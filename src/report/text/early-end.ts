@@ -1,9 +1,9 @@
 import type { EarlyEnd } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { formatInstant } from '../../lib/duration.ts';
+import { formatTimestamp } from '../../lib/duration.ts';
 
 export function describeEarlyEnd(end: EarlyEnd): string {
-  const at = formatInstant(end.atNs);
+  const at = formatTimestamp(end.atNs);
   switch (end.type) {
     case 'violation':
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;

@@ -13,17 +13,17 @@ const ELEMENT_MAX = 30;
 /** Summarizes what happened to the elements of a queue or set. Empty kinds are omitted. */
 export function explainElements(elements: QueueElements | SetElements): readonly string[] {
   const { attempted, acknowledged } = elements;
-  const begun = `elements: ${attempted} attempted, ${acknowledged} acknowledged`;
+  const totals = `elements: ${attempted} attempted, ${acknowledged} acknowledged`;
   if (elements.type === 'queue') {
     const { lost, left, duplicated, recovered, unexpected } = elements;
     return [
       line([
-        begun,
-        named('lost', lost),
-        named('duplicated', duplicated),
-        named('unexpected', unexpected),
-        named('recovered (enqueue outcome unknown)', recovered),
-        named('not dequeued', left),
+        totals,
+        formatKind('lost', lost),
+        formatKind('duplicated', duplicated),
+        formatKind('unexpected', unexpected),
+        formatKind('recovered (enqueue outcome unknown)', recovered),
+        formatKind('not dequeued', left),
       ]),
     ];
   }
@@ -31,15 +31,15 @@ export function explainElements(elements: QueueElements | SetElements): readonly
   const isLate = stableLatency !== null && stableLatency.maxNs > 0;
   return [
     line([
-      begun,
+      totals,
       `${stable} stable`,
-      named('lost', lost),
-      named('unexpected', unexpected),
-      named('stale', stale),
-      named('never read', neverRead),
+      formatKind('lost', lost),
+      formatKind('unexpected', unexpected),
+      formatKind('stale', stale),
+      formatKind('never read', neverRead),
     ]),
-    ...(isLate ? [`  time until stable in all reads: ${latencies(stableLatency)}`] : []),
-    ...(lostLatency === null ? [] : [`  time until lost: ${latencies(lostLatency)}`]),
+    ...(isLate ? [`  time until stable in all reads: ${formatLatencies(stableLatency)}`] : []),
+    ...(lostLatency === null ? [] : [`  time until lost: ${formatLatencies(lostLatency)}`]),
   ];
 }
 
@@ -47,7 +47,7 @@ function line(parts: readonly string[]): string {
   return `  ${parts.filter((part) => part !== '').join(' · ')}`;
 }
 
-function named(what: string, { count, first }: SomeElements): string {
+function formatKind(what: string, { count, first }: SomeElements): string {
   if (count === 0) return '';
   const texts = first.slice(0, NAMED_MAX).map(({ key, element }) => {
     const text = JSON.stringify(element);
@@ -57,7 +57,7 @@ function named(what: string, { count, first }: SomeElements): string {
   return `${count} ${what}: ${texts.join(', ')}${count > texts.length ? ', …' : ''}`;
 }
 
-function latencies({ medianNs, p99Ns, maxNs }: Latencies): string {
+function formatLatencies({ medianNs, p99Ns, maxNs }: Latencies): string {
   const [median, most, all] = [medianNs, p99Ns, maxNs].map((ns) => formatDuration(ns));
   return `median ${median}, p99 ${most}, max ${all}`;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AdminRequest, DiskLook } from '../../contracts/cluster.ts';
+import type { AdminRequest, DiskObservation } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
@@ -63,7 +63,7 @@ test('a leadership transfer is described with each new leader, its term and the 
     request({ asked: 'n2', led: { term: 4, termBefore: 3 } }),
     request({ asked: 'n3', led: { term: 5, termBefore: 4 }, endedNs: 1.88 * SECOND + MILLISECOND }),
   ];
-  const told = describeFault(
+  const describeEffects = describeFault(
     fault({
       kind: 'transfer',
       shape: 'round',
@@ -72,14 +72,14 @@ test('a leadership transfer is described with each new leader, its term and the 
       requests: round,
     }),
   );
-  expect(told).toMatch(/n2 .*term 4 .*120 ms, n3 .*term 5 .*1\.00 ms/);
+  expect(describeEffects).toMatch(/n2 .*term 4 .*120 ms, n3 .*term 5 .*1\.00 ms/);
 });
 
 test('clock, CPU, memory and restart faults are described with the observations on their victims', () => {
-  const told = (kind: string, change: Partial<Injected>): string =>
+  const describeEffects = (kind: string, change: Partial<Injected>): string =>
     describeFault(fault({ kind, victims: ['n2'], ...change })).replace(/^.*succeed, /, '');
-  const look = { node: nodeId('n2'), moment: 'in-force' } as const;
-  const before = { ...look, moment: 'before' } as const;
+  const observation = { node: nodeId('n2'), moment: 'in-force' } as const;
+  const before = { ...observation, moment: 'before' } as const;
   const shortage = {
     type: 'shortage',
     throttledNs: 0,
@@ -88,30 +88,42 @@ test('clock, CPU, memory and restart faults are described with the observations 
   } as const;
   const clock = (aheadNs: number) => [
     { type: 'clock', ...before, aheadNs: 0 } as const,
-    { type: 'clock', ...look, aheadNs } as const,
+    { type: 'clock', ...observation, aheadNs } as const,
   ];
   const required = ['clock-jumped'];
-  expect(told('clock', { required, seen: clock(20 * SECOND) })).toMatch(/n2.*20\.0 s ahead/);
-  expect(told('clock', { required, seen: clock(-20 * SECOND) })).toMatch(/n2.*20\.0 s behind/);
+  expect(describeEffects('clock', { required, seen: clock(20 * SECOND) })).toMatch(
+    /n2.*20\.0 s ahead/,
+  );
+  expect(describeEffects('clock', { required, seen: clock(-20 * SECOND) })).toMatch(
+    /n2.*20\.0 s behind/,
+  );
   // Throttling from an earlier fault is not counted.
   const throttled = [
     { ...shortage, ...before, throttledNs: 3 * SECOND },
-    { ...shortage, ...look, throttledNs: 4 * SECOND },
+    { ...shortage, ...observation, throttledNs: 4 * SECOND },
   ];
-  expect(told('cpu', { required: ['cpu-throttled'], seen: throttled })).toMatch(/n2.* 1\.00 s/);
-  const killed = { ...shortage, ...look, isKilled: true };
-  expect(told('memory', { required: ['memory-short'], seen: [killed] })).toMatch(/n2.*killed/);
+  expect(describeEffects('cpu', { required: ['cpu-throttled'], seen: throttled })).toMatch(
+    /n2.* 1\.00 s/,
+  );
+  const killed = { ...shortage, ...observation, isKilled: true };
+  expect(describeEffects('memory', { required: ['memory-short'], seen: [killed] })).toMatch(
+    /n2.*killed/,
+  );
   const unnoticed = [
     { ...killed, isKilled: false },
     { ...killed, moment: 'healed' as const },
   ];
-  expect(told('memory', { required: ['memory-short'], seen: unnoticed })).toMatch(/n2.*killed/);
-  const short = { ...shortage, ...look, memoryLeftBytes: 100_000 };
-  expect(told('memory', { required: ['memory-short'], seen: [short] })).toMatch(/n2.*97 KiB/);
-  const restart = { type: 'restart', node: look.node, pidBefore: 1, pidAfter: 2 } as const;
+  expect(describeEffects('memory', { required: ['memory-short'], seen: unnoticed })).toMatch(
+    /n2.*killed/,
+  );
+  const short = { ...shortage, ...observation, memoryLeftBytes: 100_000 };
+  expect(describeEffects('memory', { required: ['memory-short'], seen: [short] })).toMatch(
+    /n2.*97 KiB/,
+  );
+  const restart = { type: 'restart', node: observation.node, pidBefore: 1, pidAfter: 2 } as const;
   const times = { endedByItself: true, endedNs: SECOND, servesNs: 2 * SECOND };
   const restarted = { required: ['restarted-in-turn'], seen: [{ ...restart, ...times }] };
-  expect(told('rolling', restarted)).toMatch(/n2.* 1\.00 s/);
+  expect(describeEffects('rolling', restarted)).toMatch(/n2.* 1\.00 s/);
 });
 
 test('a disk fault is described by its effect, with nodes of the same effect grouped', () => {
@@ -120,19 +132,23 @@ test('a disk fault is described by its effect, with nodes of the same effect gro
   const damage = { type: 'damage', wanted: 'bit-flip', done: 'bit-flip' } as const;
   const lost = { type: 'power-failure', hasSynced: true, hasUnsynced: false } as const;
   const owed = { write: 'disk-refused', 'power-failure': 'unsynced-lost', damage: 'damage-met' };
-  const told = (...disks: readonly [DiskLook, ...DiskLook[]]): string =>
+  const describeEffects = (...disks: readonly [DiskObservation, ...DiskObservation[]]): string =>
     describeFault(fault({ kind: 'disk', required: [owed[disks[0].type]], disks })).replace(
       /^.*succeed, /,
       '',
     );
   const full = { ...write, error: 'ENOSPC' };
   expect(
-    told({ ...full, node: n1 }, { ...full, node: n2 }, { ...write, node: n1, isHealed: true }),
+    describeEffects(
+      { ...full, node: n1 },
+      { ...full, node: n2 },
+      { ...write, node: n1, isHealed: true },
+    ),
   ).toMatch(/^n1, n2 .*\(ENOSPC\)$/);
-  expect(told({ ...write, node: n1 })).toMatch(/n1.* 1\.00 s/);
-  expect(told({ ...lost, node: n1 }, { ...lost, node: n2 })).toMatch(/^n1, n2 .*synced/);
+  expect(describeEffects({ ...write, node: n1 })).toMatch(/n1.* 1\.00 s/);
+  expect(describeEffects({ ...lost, node: n1 }, { ...lost, node: n2 })).toMatch(/^n1, n2 .*synced/);
   expect(
-    told(
+    describeEffects(
       { ...damage, node: n1, file: 'wal-1.log@70', answer: 'refused' },
       { ...damage, node: n2, file: 'snapshot-5@9', answer: 'served' },
     ),

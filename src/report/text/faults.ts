@@ -1,6 +1,6 @@
 import type { InstantForm } from '../../../checker/index.ts';
 import { evidence } from '../../../nemesis/index.ts';
-import { formatInstant } from '../../lib/duration.ts';
+import { formatTimestamp } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { FaultWindow } from '../../results/verdict.ts';
 
@@ -26,18 +26,18 @@ export function describeFault(fault: FaultRecord): string {
       .map(({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`),
   ].filter((part) => part !== undefined);
   return (
-    `${name} ${onVictims(fault.victims)}  ${formatInstant(fault.startedNs)} to ` +
-    `${formatInstant(fault.healedNs)}: ${seen.join(', ')}`
+    `${name} ${formatVictims(fault.victims)}  ${formatTimestamp(fault.startedNs)} to ` +
+    `${formatTimestamp(fault.healedNs)}: ${seen.join(', ')}`
   );
 }
 
 /** Formats ` on n1, n2`; empty if the victims are unknown, as for a custom script. */
-export function onVictims(victims: readonly string[]): string {
+export function formatVictims(victims: readonly string[]): string {
   return victims.length === 0 ? '' : ` on ${victims.join(', ')}`;
 }
 
 /** Formats a fault as `partition:leader-minority of n1, n5, 13.848 s to 17.710 s`. */
-export function describeFaultInForce(
+export function describeActiveFault(
   { kind, shape, victims, startTime, healTime, lines }: FaultWindow,
   form?: InstantForm,
 ): string {
@@ -45,12 +45,12 @@ export function describeFaultInForce(
   const of = victims.length === 0 ? '' : ` of ${victims.join(', ')}`;
   const [start, heal] = lines === undefined ? [startTime, healTime] : [lines.start, lines.heal];
   const format = (at: number): string =>
-    lines === undefined ? formatInstant(at, form) : `line ${at}`;
+    lines === undefined ? formatTimestamp(at, form) : `line ${at}`;
   return `${name}${of}, ${format(start)} to ${heal === null ? 'the end' : format(heal)}`;
 }
 
-export function describeFaultsInForce(faults: readonly FaultWindow[]): string {
+export function describeActiveFaults(faults: readonly FaultWindow[]): string {
   return faults.length === 0
     ? 'no fault was active'
-    : `during ${faults.map((fault) => describeFaultInForce(fault)).join(' and ')}`;
+    : `during ${faults.map((fault) => describeActiveFault(fault)).join(' and ')}`;
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { RunProgress } from '../../harness/progress.ts';
-import { bar, LiveBlock } from './live-block.ts';
+import { progressBar, LiveBlock } from './live-block.ts';
 import { makeRunView, progressLines } from '../../experiments/run/view.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
@@ -20,22 +20,22 @@ const PROGRESS = {
 test('the live block is redrawn in place below messages and erased at the end', () => {
   const terminal = new FakeTerminal(40);
   const view = makeRunView(terminal);
-  view.say('the plan\n');
+  view.print('the plan\n');
   view.stage('settle');
-  expect(terminal.shown).toBe('the plan\n  waiting for the cluster to settle');
+  expect(terminal.screen).toBe('the plan\n  waiting for the cluster to settle');
   view.progress(PROGRESS);
-  view.say('interrupted: healing\n');
-  expect(terminal.shown.split('\n').slice(0, 2)).toEqual(['the plan', 'interrupted: healing']);
-  expect(terminal.shown).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
+  view.print('interrupted: healing\n');
+  expect(terminal.screen.split('\n').slice(0, 2)).toEqual(['the plan', 'interrupted: healing']);
+  expect(terminal.screen).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
   view.stage('judge');
-  expect(terminal.shown).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
+  expect(terminal.screen).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
   view.close();
-  expect(terminal.shown).toBe('the plan\ninterrupted: healing');
+  expect(terminal.screen).toBe('the plan\ninterrupted: healing');
   expect(terminal.cursor).toEqual({ row: 2, column: 0 });
   view.progress(PROGRESS);
   view.stage('report');
-  view.say('exit 0\n');
-  expect(terminal.shown).toBe('the plan\ninterrupted: healing\nexit 0');
+  view.print('exit 0\n');
+  expect(terminal.screen).toBe('the plan\ninterrupted: healing\nexit 0');
 });
 
 test('the cursor stays visible at the start of the line below the live block', () => {
@@ -46,7 +46,7 @@ test('the cursor stays visible at the start of the line below the live block', (
   terminal.write('^C\n');
   view.progress({ ...PROGRESS, elapsedNs: 13e9 });
   expect(terminal.written).not.toContain('\u001B[?25');
-  expect(terminal.shown).toContain('13 of 30 s');
+  expect(terminal.screen).toContain('13 of 30 s');
 });
 
 test('only the last drawn block is on the screen, for any width and content', () => {
@@ -61,17 +61,17 @@ test('only the last drawn block is on the screen, for any width and content', ()
     fc.property(fc.integer({ min: 2, max: 100 }), steps, (columns, list) => {
       const terminal = new FakeTerminal(columns);
       const block = new LiveBlock(terminal);
-      let said = 0;
-      for (const { lines, say } of list) {
-        if (say) {
-          block.say('m\n');
-          said++;
+      let messageCount = 0;
+      for (const { lines, say: hasMessage } of list) {
+        if (hasMessage) {
+          block.print('m\n');
+          messageCount++;
         }
         block.draw(lines);
-        expect(terminal.cursor).toEqual({ row: said + lines.length, column: 0 });
+        expect(terminal.cursor).toEqual({ row: messageCount + lines.length, column: 0 });
       }
       block.erase();
-      expect(terminal.shown).toBe('m\n'.repeat(said).trimEnd());
+      expect(terminal.screen).toBe('m\n'.repeat(messageCount).trimEnd());
     }),
   );
 });
@@ -89,13 +89,13 @@ test('erasing the live block removes all wrapped rows after the terminal is narr
 test('the live block replaces escape sequences and wide characters', () => {
   const terminal = new FakeTerminal(40);
   new LiveBlock(terminal).draw(['a\u001B[31mb\t\u4E2D\u0301']);
-  expect(terminal.shown).toBe('a?[31mb???');
+  expect(terminal.screen).toBe('a?[31mb???');
 });
 
 test('the progress block shows time, rate, latency, counts, leader and fault within 80 columns', () => {
   const lines = progressLines(PROGRESS);
   expect(lines).toEqual([
-    `  ${bar(0.4, 24)}  12 of 30 s`,
+    `  ${progressBar(0.4, 24)}  12 of 30 s`,
     '  2431 ok/s   p50 3.10 ms   p99 12.0 ms',
     '  ok 29172   fail 12   info 3',
     '  leader n2   term 3   fault partition:leader-minority on n1, n5',
@@ -108,9 +108,9 @@ test('the progress block shows time, rate, latency, counts, leader and fault wit
 });
 
 test('a progress bar always has the requested width', () => {
-  expect(bar(0, 4)).toBe('░░░░');
-  expect(bar(0.5, 4)).toBe('██░░');
-  expect(bar(3, 4)).toBe('████');
+  expect(progressBar(0, 4)).toBe('░░░░');
+  expect(progressBar(0.5, 4)).toBe('██░░');
+  expect(progressBar(3, 4)).toBe('████');
 });
 
 test('without a terminal, progress is printed as plain lines without escape sequences', () => {
@@ -119,7 +119,7 @@ test('without a terminal, progress is printed as plain lines without escape sequ
     isTTY: false,
     write: (text: string) => (written += text),
   });
-  view.say('the plan\n');
+  view.print('the plan\n');
   view.stage('up');
   view.progress(PROGRESS);
   view.stage('judge');

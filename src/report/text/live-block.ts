@@ -32,13 +32,13 @@ export class LiveBlock {
   /** @param lines - printable text without escape sequences; long lines are truncated */
   draw(lines: readonly string[]): void {
     // The last column stays free, because a full line would leave the cursor's row ambiguous.
-    const shown = lines.map((line) => fitted(line, this.#columns - 1));
+    const shown = lines.map((line) => fitToWidth(line, this.#columns - 1));
     this.#screen.write(`${this.#clearing()}${shown.map((line) => `${line}\n`).join('')}`);
     this.#drawn = shown;
   }
 
   /** Erases the block and prints text in its place. The next `draw` restores the block below it. */
-  say(text: string): void {
+  print(text: string): void {
     this.#screen.write(`${this.#clearing()}${text}`);
     this.#drawn = [];
   }
@@ -65,13 +65,13 @@ export class LiveBlock {
 }
 
 /** Truncates a line, and replaces characters that may not be one column wide with `?`. */
-function fitted(line: string, columns: number): string {
+function fitToWidth(line: string, columns: number): string {
   const narrow = line.replaceAll(/[^\u0020-\u007E\u00A0-\u024F\u2026\u2580-\u259F\u03BC]/gu, '?');
   return narrow.length <= columns ? narrow : `${narrow.slice(0, Math.max(0, columns - 1))}…`;
 }
 
 /** Draws a progress bar for a share from 0 to 1. */
-export function bar(share: number, columns: number): string {
+export function progressBar(share: number, columns: number): string {
   const filled = Math.round(Math.min(1, Math.max(0, share)) * columns);
   return '█'.repeat(filled) + '░'.repeat(columns - filled);
 }

@@ -1,6 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import {
-  crashesOf,
+  summarizeCrashes,
   describeEarlyEnd,
   describeExit,
   describeExpectations,
@@ -8,9 +8,9 @@ import {
   hasCrashed,
   type RunFacts,
 } from '../index.ts';
-import { formatInstant } from '../../lib/duration.ts';
+import { formatTimestamp } from '../../lib/duration.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
-import { onVictims } from './faults.ts';
+import { formatVictims } from './faults.ts';
 import { describeLoad } from './load.ts';
 import { describeStatistics } from './statistics.ts';
 
@@ -35,7 +35,7 @@ export function describeResult(facts: RunFacts): string {
 }
 
 /** Formats the text below the verdict: node crashes, failed sanity checks and known failures. */
-export function describeDoubts({ exits, faults, gateFailures, outcome }: RunFacts): string {
+export function describeCaveats({ exits, faults, gateFailures, outcome }: RunFacts): string {
   const failed = gateFailures.map(
     ({ gate, sentence }) => `PROVED NOTHING  ${gate}\n  ${sentence}\n`,
   );
@@ -43,15 +43,15 @@ export function describeDoubts({ exits, faults, gateFailures, outcome }: RunFact
     describeCrashes(exits) +
     describeSchedule(exits, faults) +
     failed.join('') +
-    describeKnown(outcome?.expectations ?? undefined)
+    describeKnownFailures(outcome?.expectations ?? undefined)
   );
 }
 
 /** Formats each node crash with the node's last log lines; empty if no node crashed. */
 function describeCrashes(exits: RunFacts['exits']): string {
-  const { told, more } = crashesOf(exits);
-  const lines = told.flatMap(({ node, sentence, lastLines }) => [
-    `NODE CRASHED  ${sentence}`,
+  const { listed, more } = summarizeCrashes(exits);
+  const lines = listed.flatMap(({ node, description, lastLines }) => [
+    `NODE CRASHED  ${description}`,
     ...(lastLines === undefined
       ? []
       : lastLines.length === 0
@@ -71,7 +71,7 @@ function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']):
     .slice(-FAULTS_BEFORE_CRASH)
     .map(
       (one) =>
-        `${one.kind}:${one.shape}${onVictims(one.victims)} at ${formatInstant(one.startedNs)}`,
+        `${one.kind}:${one.shape}${formatVictims(one.victims)} at ${formatTimestamp(one.startedNs)}`,
     );
   if (before.length === 0) return '';
   return (
@@ -81,7 +81,7 @@ function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']):
 }
 
 /** Formats one line per known failure; empty without `--expect`. */
-export function describeKnown(applied: AppliedExpectations | undefined): string {
+export function describeKnownFailures(applied: AppliedExpectations | undefined): string {
   if (applied === undefined) return '';
   const lines = describeExpectations(applied).map((line) => `KNOWN FAILURES  ${line}\n`);
   const excused = 'KNOWN FAILURES  all violations are known failures and do not fail this run\n';

@@ -1,9 +1,9 @@
 import type { Culprit } from '../../results/verdict.ts';
-import { describeExit, hasCrashed } from '../exit-of-node.ts';
+import { describeExit, hasCrashed } from '../node-exit.ts';
 import type { RunFacts } from '../record.ts';
 import { describeEarlyEnd } from './early-end.ts';
 import { meaningOfExit } from './exit.ts';
-import { describeFaultsInForce } from './faults.ts';
+import { describeActiveFaults } from './faults.ts';
 
 /** Formats the exit code of a run, such as `exit 1, violation`. */
 export function describeOutcome({ outcome }: RunFacts): string {
@@ -27,7 +27,7 @@ export function describeViolationSite({ operation, node, faults }: Culprit): rea
   return [
     `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
     `node: ${node ?? 'unknown'}`,
-    `fault: ${describeFaultsInForce(faults)}`,
+    `fault: ${describeActiveFaults(faults)}`,
   ];
 }
 

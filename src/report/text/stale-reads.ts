@@ -1,9 +1,9 @@
 import { plural } from '../../lib/text.ts';
-import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
-import { shortened } from '../markdown.ts';
-import type { Smallest } from '../../analysis/staleness/delta.ts';
+import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
+import { truncate } from '../markdown.ts';
+import type { LowerBound } from '../../analysis/staleness/delta.ts';
 import { GUARANTEES, type Guarantee, type Undecided } from '../../analysis/staleness/guarantees.ts';
-import { stillPossible } from '../../analysis/staleness/promises.ts';
+import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { ReportedStaleRead, StalenessReport } from '../../analysis/staleness/report.ts';
 import type { StaleRow } from '../../analysis/staleness/rows.ts';
 
@@ -14,7 +14,7 @@ export interface StaleReadsText {
   /** One row for all nodes, then one per node. */
   readonly rows: readonly (readonly string[])[];
   /** The consistency properties of the whole history, one per line. */
-  readonly sentences: readonly string[];
+  readonly properties: readonly string[];
   /** The stalest reads, worst first. */
   readonly worst: readonly string[];
 }
@@ -22,7 +22,7 @@ export interface StaleReadsText {
 const WORST_MAX = 5;
 const DAY = 86_400 * SECOND;
 
-const NAMES: Readonly<Record<Guarantee, string>> = {
+const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
   readYourWrites: 'read your writes',
   monotonicReads: 'monotonic reads',
   monotonicWrites: 'monotonic writes',
@@ -55,21 +55,23 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
   );
   const [first] = corrupt;
   return {
-    headline: headlineOf(report),
+    headline: formatHeadline(report),
     header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
-    rows: isMeasured ? rows.map(cells) : [],
-    sentences: [
+    rows: isMeasured ? rows.map(formatRow) : [],
+    properties: [
       ...(first === undefined
         ? []
         : [
             `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` +
-              `stored, which is not staleness; the first returned ${shown(first.value)}, which ` +
+              `stored, which is not staleness; the first returned ${formatValue(first.value)}, which ` +
               `${CORRUPT[first.why]} (line ${first.line})`,
           ]),
       ...unmeasured.map(
         ({ why, reads }) => `${plural(reads, 'read')} not measured: ${UNMEASURED[why]}`,
       ),
-      ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report) ? describeWhole(report) : []),
+      ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report)
+        ? describeConsistency(report)
+        : []),
     ],
     worst: worst.slice(0, WORST_MAX).map(describeRead),
   };
@@ -81,7 +83,7 @@ export function hasAnomalies({ k }: StalenessReport): boolean {
 }
 
 /** Describes the Δ-atomicity, k-atomicity and session guarantees of the whole history. */
-function describeWhole(report: StalenessReport): readonly string[] {
+function describeConsistency(report: StalenessReport): readonly string[] {
   return [
     describeDelta(report.delta),
     describeK(report.k),
@@ -90,45 +92,45 @@ function describeWhole(report: StalenessReport): readonly string[] {
   ];
 }
 
-function headlineOf({ rows, readMode }: StalenessReport): string {
+function formatHeadline({ rows, readMode }: StalenessReport): string {
   const [all] = rows;
   const mode = readMode === null ? '' : ` (--read-mode ${readMode})`;
   if (all === undefined || all.reads === 0) return `no read could be measured${mode}`;
   const of = `of ${plural(all.reads, 'read')}${mode}`;
   if (all.stale === 0) return `none ${of} was stale`;
-  const late = all.maxNs === null ? '' : `${lateness(all.maxNs)} and `;
+  const late = all.maxNs === null ? '' : `${formatStaleness(all.maxNs)} and `;
   return (
-    `${all.stale} ${of} ${all.stale === 1 ? 'was' : 'were'} stale, ${share(all)}: ` +
+    `${all.stale} ${of} ${all.stale === 1 ? 'was' : 'were'} stale, ${formatStaleShare(all)}: ` +
     `by up to ${late}${plural(all.versionsMax, 'version')}`
   );
 }
 
-function cells(row: StaleRow): readonly string[] {
+function formatRow(row: StaleRow): readonly string[] {
   const { node, reads, stale, p50Ns, p99Ns, maxNs, versionsMax, worstAtNs } = row;
   return [
     node ?? 'all',
     String(reads),
-    stale === 0 ? '0' : share(row),
-    ...[p50Ns, p99Ns, maxNs].map((ns) => (ns === null ? '-' : lateness(ns))),
+    stale === 0 ? '0' : formatStaleShare(row),
+    ...[p50Ns, p99Ns, maxNs].map((ns) => (ns === null ? '-' : formatStaleness(ns))),
     String(versionsMax),
-    worstAtNs === null ? '-' : formatInstant(worstAtNs),
+    worstAtNs === null ? '-' : formatTimestamp(worstAtNs),
   ];
 }
 
 /** Formats a staleness: `0` without a unit, and long durations in days. */
-export function lateness(ns: number): string {
+export function formatStaleness(ns: number): string {
   if (ns >= 2 * DAY) return `${(ns / DAY).toFixed(ns < 100 * DAY ? 1 : 0)} days`;
   return ns === 0 ? '0' : formatDuration(ns);
 }
 
 /** Formats the share of stale reads. A nonzero share is never rounded to 0.0 %. */
-export function share({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): string {
+export function formatStaleShare({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): string {
   if (stale === 0) return '0 %';
   const percent = (100 * stale) / reads;
   return `${percent < 0.1 ? '<0.1' : percent.toFixed(1)} %`;
 }
 
-function describeDelta(delta: Smallest | null): string {
+function describeDelta(delta: LowerBound | null): string {
   if (delta === null) return 'Δ-atomicity: unknown, because the history has no timestamps';
   if (delta.value === null)
     return (
@@ -140,11 +142,11 @@ function describeDelta(delta: Smallest | null): string {
       ? 'Δ-atomicity: Δ = 0, so the history is linearizable'
       : 'Δ-atomicity: Δ ≥ 0; some operations could not be analyzed';
   }
-  if (!delta.isExact) return `Δ-atomicity: Δ ≥ ${lateness(delta.value)} (lower bound)`;
-  return `Δ-atomicity: reads were at most ${lateness(delta.value)} stale`;
+  if (!delta.isExact) return `Δ-atomicity: Δ ≥ ${formatStaleness(delta.value)} (lower bound)`;
+  return `Δ-atomicity: reads were at most ${formatStaleness(delta.value)} stale`;
 }
 
-function describeK({ value, isExact }: Smallest): string {
+function describeK({ value, isExact }: LowerBound): string {
   if (value === null) return 'k-atomicity: violated for every k';
   return isExact
     ? `k-atomicity: k = ${value}, each read returned ` +
@@ -154,22 +156,24 @@ function describeK({ value, isExact }: Smallest): string {
 
 function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
   const { tested, broken, undecided } = guarantees[name];
-  if (undecided !== null) return `${NAMES[name]}: undecided, because ${UNDECIDED[undecided]}`;
-  if (broken > 0) return `${NAMES[name]}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
+  if (undecided !== null)
+    return `${GUARANTEE_NAMES[name]}: undecided, because ${UNDECIDED[undecided]}`;
+  if (broken > 0)
+    return `${GUARANTEE_NAMES[name]}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
   return tested === 0
-    ? `${NAMES[name]}: not tested by any operation`
-    : `${NAMES[name]}: satisfied by ${plural(tested, 'operation')}`;
+    ? `${GUARANTEE_NAMES[name]}: not tested by any operation`
+    : `${GUARANTEE_NAMES[name]}: satisfied by ${plural(tested, 'operation')}`;
 }
 
 function describePossible(report: StalenessReport): string {
-  const possible = stillPossible(report);
+  const possible = findUnrefutedConsistency(report);
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')
     return 'the history satisfies none of these guarantees: the store lost or invented values';
   const { guarantees } = possible;
   return guarantees.length === 0
     ? 'the only guarantee left is that every value read had been written'
-    : `the history is still consistent with ${guarantees.map((each) => NAMES[each]).join(', ')}`;
+    : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;
 }
 
 function describeRead(read: ReportedStaleRead): string {
@@ -177,17 +181,17 @@ function describeRead(read: ReportedStaleRead): string {
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
     node === null ? '' : ` on ${node}${state.length === 0 ? '' : ` (${state.join(', ')})`}`;
-  const late = read.lateNs === null ? '' : `${lateness(read.lateNs)} stale, `;
+  const late = read.lateNs === null ? '' : `${formatStaleness(read.lateNs)} stale, `;
   const during = faults.length === 0 ? '' : `, during ${faults.join(', ')}`;
   return (
-    `line ${line}: read${key === null ? '' : ` of ${shortened(key, 40)}`} by process ${process}${where}` +
-    `${atNs === null ? '' : ` at ${formatInstant(atNs)}`} returned ${shown(value)}, overwritten by ${shown(newerValue)}: ` +
+    `line ${line}: read${key === null ? '' : ` of ${truncate(key, 40)}`} by process ${process}${where}` +
+    `${atNs === null ? '' : ` at ${formatTimestamp(atNs)}`} returned ${formatValue(value)}, overwritten by ${formatValue(newerValue)}: ` +
     `${late}${plural(read.versionsBehind, 'version')} behind${during}`
   );
 }
 
-function shown(value: StalenessReport['stale'][number]['value']): string {
+function formatValue(value: StalenessReport['stale'][number]['value']): string {
   if (value === null) return 'null (absent)';
   const text = JSON.stringify(value);
-  return shortened(text, 40);
+  return truncate(text, 40);
 }

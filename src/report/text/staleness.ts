@@ -1,11 +1,11 @@
 import { plural } from '../../lib/text.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { share } from './stale-reads.ts';
+import { formatStaleShare } from './stale-reads.ts';
 import type { StalenessRow } from '../../analysis/statistics/staleness.ts';
 
 /** The formatted staleness of one read mode: a summary and a table with one row per node. */
 export interface StalenessText {
-  readonly sentence: string;
+  readonly headline: string;
   readonly header: readonly string[];
   readonly rows: readonly (readonly string[])[];
 }
@@ -15,22 +15,22 @@ export function describeStaleness(rows: readonly StalenessRow[]): readonly Stale
   return rows
     .filter(({ node }) => node === null)
     .map((all) => ({
-      sentence: sentenceOf(all),
+      headline: formatHeadline(all),
       header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions p50', 'p99', 'max'],
-      rows: rows.filter((row) => row.readMode === all.readMode && row.node !== null).map(cells),
+      rows: rows.filter((row) => row.readMode === all.readMode && row.node !== null).map(formatRow),
     }));
 }
 
-function sentenceOf({ readMode, reads, stale, age, versions }: StalenessRow): string {
+function formatHeadline({ readMode, reads, stale, age, versions }: StalenessRow): string {
   const of = `of ${reads} reads (--read-mode ${readMode})`;
   if (stale === 0) return `none ${of} was stale`;
   return (
-    `${stale} ${of} ${stale === 1 ? 'was' : 'were'} stale, ${share({ stale, reads })}: by up ` +
+    `${stale} ${of} ${stale === 1 ? 'was' : 'were'} stale, ${formatStaleShare({ stale, reads })}: by up ` +
     `to ${formatDuration(age.maxNs)} and ${plural(versions.max, 'version')}`
   );
 }
 
-function cells({ node, reads, stale, age, versions }: StalenessRow): readonly string[] {
+function formatRow({ node, reads, stale, age, versions }: StalenessRow): readonly string[] {
   const late = [
     ...[age.p50Ns, age.p99Ns, age.maxNs].map(formatDuration),
     ...[versions.p50, versions.p99, versions.max].map(String),
@@ -38,7 +38,7 @@ function cells({ node, reads, stale, age, versions }: StalenessRow): readonly st
   return [
     node ?? '',
     String(reads),
-    stale === 0 ? '0' : share({ stale, reads }),
+    stale === 0 ? '0' : formatStaleShare({ stale, reads }),
     ...late.map((cell) => (stale === 0 ? '-' : cell)),
   ];
 }

@@ -6,13 +6,13 @@ import {
   RunStatistics,
   type RunStatisticsSnapshot,
 } from '../../analysis/statistics/run-statistics.ts';
-import { StalenessWatch } from '../../analysis/statistics/staleness.ts';
+import { StalenessTracker } from '../../analysis/statistics/staleness.ts';
 import { describeStatistics } from './statistics.ts';
 import { describeThresholds } from '../../experiments/run/threshold-text.ts';
 
 const MS = 1_000_000;
 
-function measured(hasFault: boolean): RunStatisticsSnapshot {
+function sampleStatistics(hasFault: boolean): RunStatisticsSnapshot {
   const phases = new PhaseTracker(500 * MS);
   const statistics = new RunStatistics({ startNs: 0, phases });
   const ok = (f: string, fromMs: number, toMs: number): void => {
@@ -29,7 +29,7 @@ function measured(hasFault: boolean): RunStatisticsSnapshot {
 }
 
 test('the statistics of a run with faults show latencies by phase and the fault behind each outage', () => {
-  const lines = describeStatistics(measured(true));
+  const lines = describeStatistics(sampleStatistics(true));
   expect(lines[0]).toBe('operations  4 ok, 0 fail, 0 info; 1 ok/s');
   expect(lines[1]).toMatch(/^ +ok\/s +ok +p50 +p99 +max$/);
   expect(lines[2]).toMatch(/^ {2}read +0\.5 +100\.0 % /);
@@ -44,12 +44,12 @@ test('the statistics of a run with faults show latencies by phase and the fault 
 });
 
 test('the statistics show staleness as a table with one row per node', () => {
-  const watch = new StalenessWatch();
-  watch.wrote('k', 1, 1e9);
+  const watch = new StalenessTracker();
+  watch.recordWrite('k', 1, 1e9);
   watch.read({ key: 'k', version: 0, node: 'n2', invokedNs: 3e9 });
   watch.read({ key: 'k', version: 1, node: 'n1', invokedNs: 3e9 });
   const lines = (mode: string) =>
-    describeStatistics({ ...measured(false), staleness: watch.rows(mode) }).slice(-4);
+    describeStatistics({ ...sampleStatistics(false), staleness: watch.rows(mode) }).slice(-4);
   expect(lines('serializable')[0]).toBe(
     'staleness  1 of 2 reads (--read-mode serializable) was stale, 50.0 %: by up to 2.00 s and 1 version',
   );
@@ -60,7 +60,7 @@ test('the statistics show staleness as a table with one row per node', () => {
 });
 
 test('a run without faults shows no phases', () => {
-  const lines = describeStatistics(measured(false));
+  const lines = describeStatistics(sampleStatistics(false));
   expect(lines[1]).not.toContain('steady');
   expect(lines.at(-1)).toBe('  1.65 s  0.050 s to 1.700 s, no fault nearby');
 });
@@ -72,7 +72,7 @@ test('the statistics of a run without operations have no table', () => {
   ]);
 });
 
-function asked(...texts: readonly string[]): Threshold[] {
+function parseThresholds(...texts: readonly string[]): Threshold[] {
   return texts.map((text) => {
     const parsed = parseThreshold(text, ['read', 'write']);
     if (!parsed.ok) throw new Error(parsed.problem.expected);
@@ -81,8 +81,12 @@ function asked(...texts: readonly string[]): Threshold[] {
 }
 
 test('each threshold is shown with its measured value and its result', () => {
-  const thresholds = asked('max(read) < 50ms', 'unavailable < 1s', 'p50(write, recovery) < 1s');
-  const statistics = measured(true);
+  const thresholds = parseThresholds(
+    'max(read) < 50ms',
+    'unavailable < 1s',
+    'p50(write, recovery) < 1s',
+  );
+  const statistics = sampleStatistics(true);
   const results = thresholds.map((one) => evaluateThreshold(one, statistics));
   const measuredSo = { ...statistics, thresholds: results };
   expect(describeThresholds(thresholds, { interrupted: false, statistics: measuredSo })).toMatch(
@@ -91,10 +95,10 @@ test('each threshold is shown with its measured value and its result', () => {
 });
 
 test('thresholds that were not evaluated are reported as such', () => {
-  const thresholds = asked('max(read) < 50ms');
-  expect(describeThresholds(thresholds, { interrupted: true, statistics: measured(true) })).toBe(
-    'thresholds  not evaluated: the run was interrupted\n',
-  );
+  const thresholds = parseThresholds('max(read) < 50ms');
+  expect(
+    describeThresholds(thresholds, { interrupted: true, statistics: sampleStatistics(true) }),
+  ).toBe('thresholds  not evaluated: the run was interrupted\n');
   expect(describeThresholds(thresholds, undefined)).toContain('not evaluated: the run failed');
   expect(describeThresholds([], undefined)).toBe('');
 });

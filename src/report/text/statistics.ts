@@ -1,5 +1,5 @@
 import { plural } from '../../lib/text.ts';
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { describeStaleness } from '../index.ts';
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
 import { PHASES, type Phase } from '../../analysis/statistics/phase.ts';
@@ -12,7 +12,7 @@ import { formatTable } from './table.ts';
 
 const WINDOWS_SHOWN = 3;
 /** Write outages are listed separately if they exceed overall outages by this factor. */
-const MUCH = 1.1;
+const MUTATION_OUTAGE_FACTOR = 1.1;
 
 /** Formats the client statistics: totals, latencies per function, and periods of unavailability. */
 export function describeStatistics(statistics: RunStatisticsSnapshot): string[] {
@@ -26,12 +26,13 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
     ...(errors === undefined ? [] : [`errors  ${errors}`]),
     ...describeUnavailability('unavailable', all),
     // The overall figures hide a period in which only writes failed.
-    ...(mutations === null || mutations.longest.durationNs <= MUCH * all.longest.durationNs
+    ...(mutations === null ||
+    mutations.longest.durationNs <= MUTATION_OUTAGE_FACTOR * all.longest.durationNs
       ? []
       : describeUnavailability('  mutations', mutations)),
-    ...describeStaleness(staleness).flatMap(({ sentence, header, rows }) => [
-      `staleness  ${sentence}`,
-      ...aligned(header, rows),
+    ...describeStaleness(staleness).flatMap(({ headline, header, rows }) => [
+      `staleness  ${headline}`,
+      ...formatIndentedTable(header, rows),
     ]),
   ];
 }
@@ -43,34 +44,37 @@ function latencyTable(statistics: RunStatisticsSnapshot): string[] {
     of.f,
     of.okPerSecond < 10 ? of.okPerSecond.toFixed(1) : of.okPerSecond.toFixed(0),
     `${((of.okRatio ?? 0) * 100).toFixed(1)} %`,
-    ...latencies(of, statistics),
+    ...formatLatencies(of, statistics),
   ]);
   const inPhases = statistics.functions.map((of) => [
     of.f,
-    ...phases.map((phase) => latenciesIn(phase, of, statistics)),
+    ...phases.map((phase) => formatPhaseLatencies(phase, of, statistics)),
   ]);
   return [
-    ...aligned(['', 'ok/s', 'ok', 'p50', 'p99', 'max'], rows),
+    ...formatIndentedTable(['', 'ok/s', 'ok', 'p50', 'p99', 'max'], rows),
     ...(phases.length === 0
       ? []
-      : aligned(['', ...phases.map((phase) => `${phase} p50, p99`)], inPhases)),
+      : formatIndentedTable(['', ...phases.map((phase) => `${phase} p50, p99`)], inPhases)),
   ];
 }
 
 /** Formats an indented table with right-aligned numbers; empty without rows. */
-function aligned(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
+function formatIndentedTable(
+  header: readonly string[],
+  rows: readonly (readonly string[])[],
+): string[] {
   if (rows.length === 0) return [];
   return formatTable([header, ...rows], { alignRight: (column) => column > 0, indent: '  ' });
 }
 
-function latencies({ f }: FunctionSummary, { rows }: RunStatisticsSnapshot): string[] {
+function formatLatencies({ f }: FunctionSummary, { rows }: RunStatisticsSnapshot): string[] {
   const latency = rows.find((row) => row.f === f && row.outcome === 'ok')?.latency;
   return latency === undefined
     ? ['-', '-', '-']
     : [latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration);
 }
 
-function latenciesIn(
+function formatPhaseLatencies(
   phase: Phase,
   { f }: FunctionSummary,
   { phases }: RunStatisticsSnapshot,
@@ -82,17 +86,17 @@ function latenciesIn(
 
 function describeUnavailability(name: string, seen: UnavailabilitySnapshot): string[] {
   const { longest, thresholdNs, count, totalNs, windows } = seen;
-  const most = `${name}  longest ${formatDuration(longest.durationNs)}, from ${formatInstant(longest.startNs)}`;
+  const most = `${name}  longest ${formatDuration(longest.durationNs)}, from ${formatTimestamp(longest.startNs)}`;
   if (count === 0) return [most];
-  const stretches = `${plural(count, 'period')} of ${formatDuration(thresholdNs)} or more`;
+  const periods = `${plural(count, 'period')} of ${formatDuration(thresholdNs)} or more`;
   return [
-    `${most}; ${stretches}, ${formatDuration(totalNs)} in total`,
+    `${most}; ${periods}, ${formatDuration(totalNs)} in total`,
     ...windows.slice(0, WINDOWS_SHOWN).map(describeWindow),
   ];
 }
 
 function describeWindow({ startNs, endNs, durationNs, fault }: UnavailabilityWindow): string {
-  const when = `  ${formatDuration(durationNs)}  ${formatInstant(startNs)} to ${formatInstant(endNs)}`;
+  const when = `  ${formatDuration(durationNs)}  ${formatTimestamp(startNs)} to ${formatTimestamp(endNs)}`;
   if (fault === null) return `${when}, no fault nearby`;
   const name = `fault ${fault.fault + 1}, ${fault.name}`;
   return `${when}, ${fault.when === 'during' ? 'in' : 'after'} ${name}`;

@@ -1,11 +1,11 @@
 import { plural } from '../../lib/text.ts';
 import type { InstantForm, Json, QueueElements, SetElements } from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { describeOperation } from '../../results/operation-text.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
 import { explainElements } from './elements.ts';
-import { describeFaultInForce } from './faults.ts';
+import { describeActiveFault } from './faults.ts';
 import {
   type FaultWindow,
   type JudgeVerdict,
@@ -19,18 +19,18 @@ import { formatTable } from './table.ts';
 
 /** The output fits one screen: the evidence for one key, and one line each for this many others. */
 const KEYS_MAX = 8;
-const SENTENCE_MAX = 100;
+const EXPLANATION_MAX = 100;
 const CONCURRENT_MAX = 8;
 const COUNTEREXAMPLE_MAX = 12;
 const STALE_READS_MAX = 3;
 
 /** Draws a counterexample as lines of text, or returns no lines if a drawing would not help. */
-export type Drawing = (failure: ReportedFailure) => readonly string[];
+export type DrawFailure = (failure: ReportedFailure) => readonly string[];
 
 export interface ExplainOptions {
-  readonly draw?: Drawing;
+  readonly draw?: DrawFailure;
   /** Notes on how the history was read, and hints about flags that would change the verdict. */
-  readonly remarks?: readonly string[];
+  readonly notes?: readonly string[];
   /** The summary of the elements of a queue or set. */
   readonly elements?: QueueElements | SetElements | undefined;
 }
@@ -38,15 +38,15 @@ export interface ExplainOptions {
 /** Formats a verdict as about one screen of plain text that ends with a newline. */
 export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
   if (verdict.transactions !== undefined) return isolationText(verdict.transactions, verdict);
-  const { draw = () => [], remarks = [], elements } = options;
-  const lines = [verdictHeadline(verdict), counts(verdict)];
-  lines.push(...remarks.map((remark) => `  note: ${remark}`));
+  const { draw = () => [], notes = [], elements } = options;
+  const lines = [verdictHeadline(verdict), formatCounts(verdict)];
+  lines.push(...notes.map((note) => `  note: ${note}`));
   if (elements !== undefined) lines.push(...explainElements(elements));
   const { total, worst } = verdict.stale;
   const [first, ...others] = failuresInOrder(verdict);
   // If the only stale read is the failing operation, the evidence for its key already covers it.
-  const isTold = total === 1 && worst?.read.id === first?.couldNotPlace.id;
-  if (worst !== null && !isTold) {
+  const isCovered = total === 1 && worst?.read.id === first?.couldNotPlace.id;
+  if (worst !== null && !isCovered) {
     lines.push('', total === 1 ? 'stale read:' : `stalest of ${total} stale reads:`);
     lines.push(
       worst.sentence,
@@ -62,10 +62,10 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   }
   if (verdict.unknown.length > 0) lines.push('', ...explainUnknown(verdict));
   // Keys and reasons come from the history and may contain line breaks.
-  return `${lines.map(onOneLine).join('\n')}\n`;
+  return `${lines.map(escapeToOneLine).join('\n')}\n`;
 }
 
-function counts(verdict: JudgeVerdict): string {
+function formatCounts(verdict: JudgeVerdict): string {
   const { keys } = verdict;
   const parts = [
     `model ${verdict.model}`,
@@ -92,7 +92,7 @@ function counts(verdict: JudgeVerdict): string {
 /** Explains one failed key with its counterexample, stale reads and active faults. */
 export function explainFailure(
   failure: ReportedFailure,
-  draw: Drawing = () => [],
+  draw: DrawFailure = () => [],
 ): readonly string[] {
   const { stuck, couldNotPlace, instantForm: form } = failure;
   const drawing = draw(failure);
@@ -113,7 +113,7 @@ export function explainFailure(
   }
   if (stuck.states.length > 1) {
     lines.push(
-      `    other linearizations end in state ${stuck.states.slice(1).map(shown).join(', ')}`,
+      `    other linearizations end in state ${stuck.states.slice(1).map(formatState).join(', ')}`,
     );
   }
   const last = stuck.lastPlaced.slice(-3);
@@ -171,7 +171,7 @@ function explainCounterexample({
 function keyTable(failures: readonly ReportedFailure[]): readonly string[] {
   const rows = failures.map(({ key, sentence, couldNotPlace }) => {
     const what =
-      sentence.length > SENTENCE_MAX ? `${sentence.slice(0, SENTENCE_MAX - 1)}…` : sentence;
+      sentence.length > EXPLANATION_MAX ? `${sentence.slice(0, EXPLANATION_MAX - 1)}…` : sentence;
     return [key ?? '(no key)', `line ${couldNotPlace.line}: ${what}`];
   });
   return formatTable(rows, { indent: '  ' });
@@ -194,13 +194,13 @@ function explainFault(
   { node, servedBy }: ReportedOperation,
   form: InstantForm | undefined,
 ): string {
-  const text = `  active fault: ${describeFaultInForce(fault, form)}`;
+  const text = `  active fault: ${describeActiveFault(fault, form)}`;
   const server = servedBy ?? node;
   if (server === null || !fault.victims.includes(server)) return text;
   return servedBy === null ? `${text}; it was sent to ${server}` : `${text}; ${server} served it`;
 }
 
-const WHY: Readonly<Record<UndecidedReason, string>> = {
+const UNDECIDED_REASONS: Readonly<Record<UndecidedReason, string>> = {
   time: 'the time budget ran out',
   memory: 'the memory budget ran out',
   interrupted: 'interrupted',
@@ -225,11 +225,11 @@ function explainUnknown(verdict: JudgeVerdict): readonly string[] {
               `${completions} completions linearizable`,
           ],
     );
-    return [`not decided (${WHY[reason]}): ${names}${more}`, ...progress];
+    return [`not decided (${UNDECIDED_REASONS[reason]}): ${names}${more}`, ...progress];
   });
 }
 
-function shown(state: Json): string {
+function formatState(state: Json): string {
   const text = state === null ? 'absent' : JSON.stringify(state);
   return text.length > 80 ? `${text.slice(0, 79)}…` : text;
 }

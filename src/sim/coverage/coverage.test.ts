@@ -13,26 +13,26 @@ import {
   term,
 } from '../../raft/core/types.ts';
 import type { Command } from '../../raft/kv/commands.ts';
-import type { Applied } from '../../raft/kv/state-machine.ts';
+import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../raft/kv/stamped-command.ts';
-import type { Answer } from '../../raft/driver/requests.ts';
+import type { StoreResponse } from '../../raft/driver/requests.ts';
 import {
   COVERAGE,
   COVERAGE_NAMES,
   type CoverageName,
   makeCoverage,
-  neverCounted,
-  noCounts,
+  findUncovered,
+  zeroCounts,
 } from './coverage.ts';
 import { DISK_COUNTERS } from '../disk/events.ts';
-import { entry, hard, logOf } from '../invariants/testing/told-cluster.ts';
+import { entry, hard, logOf } from '../invariants/testing/scripted-cluster.ts';
 import { PORT_CALLS } from '../node-ports.ts';
 
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 
 /** Feeds synthetic steps of three nodes to a coverage observer. */
-class Counted {
+class CoverageFixture {
   readonly coverage = makeCoverage({ nodes });
   readonly #last = new Map<NodeId, Ready>();
 
@@ -55,9 +55,9 @@ class Counted {
   /**
    * Reports a step. Role, term, leader and indexes default to those of the node's previous step.
    */
-  step(node: NodeId, said: Partial<Ready>, inputs: readonly Input[] = []): this {
+  step(node: NodeId, overrides: Partial<Ready>, inputs: readonly Input[] = []): this {
     const { role, term: at, leader, commitIndex, lastIndex } = this.#last.get(node) ?? READY;
-    const ready = { ...READY, role, term: at, leader, commitIndex, lastIndex, ...said };
+    const ready = { ...READY, role, term: at, leader, commitIndex, lastIndex, ...overrides };
     this.#last.set(node, ready);
     this.coverage.stepped?.({ node, number: 1 }, inputs, ready);
     return this;
@@ -130,7 +130,7 @@ function response(success: boolean, at: number): Message {
   return { type: 'append-response', term: term(at), round: 0, result };
 }
 
-function ask(preVote: boolean, at: number, last: { index: number; term: number }): Message {
+function voteRequest(preVote: boolean, at: number, last: { index: number; term: number }): Message {
   const lastLog = { index: logIndex(last.index), term: term(last.term) };
   return { type: 'request-vote', preVote, term: term(at), lastLog };
 }
@@ -144,8 +144,8 @@ const from = (node: NodeId, message: Message): Input => ({ type: 'message', from
 const ELECTED: readonly CoverageName[] = ['election-started', 'election-won'];
 
 test('coverage counts lost and won elections and leader step-downs (§5.2, thesis §6.2)', () => {
-  const seen = new Counted();
-  const preVote = { to: n2, message: ask(true, 1, { index: 0, term: 0 }) };
+  const seen = new CoverageFixture();
+  const preVote = { to: n2, message: voteRequest(true, 1, { index: 0, term: 0 }) };
   seen.step(n1, { role: 'pre-candidate', messages: [preVote] });
   seen
     .step(n1, { messages: [preVote] })
@@ -163,7 +163,7 @@ test('coverage counts lost and won elections and leader step-downs (§5.2, thesi
 });
 
 test('coverage counts a split vote when two candidates fail, and a candidate that yields (§5.2)', () => {
-  const seen = new Counted();
+  const seen = new CoverageFixture();
   for (const node of nodes) {
     seen.step(node, { role: 'candidate', term: term(4), hardState: hard(4, node) });
   }
@@ -177,13 +177,13 @@ test('coverage counts a split vote when two candidates fail, and a candidate tha
 });
 
 test.each([
-  ['pre-vote-refused-older-log', ask(true, 3, { index: 1, term: 1 })],
-  ['pre-vote-refused-disturbance', ask(true, 3, { index: 9, term: 2 })],
-  ['vote-refused-older-term', ask(false, 1, { index: 9, term: 1 })],
-  ['vote-refused-disturbance', ask(false, 3, { index: 9, term: 2 })],
-  ['vote-refused-given-already', ask(false, 2, { index: 9, term: 2 })],
+  ['pre-vote-refused-older-log', voteRequest(true, 3, { index: 1, term: 1 })],
+  ['pre-vote-refused-disturbance', voteRequest(true, 3, { index: 9, term: 2 })],
+  ['vote-refused-older-term', voteRequest(false, 1, { index: 9, term: 1 })],
+  ['vote-refused-disturbance', voteRequest(false, 3, { index: 9, term: 2 })],
+  ['vote-refused-given-already', voteRequest(false, 2, { index: 9, term: 2 })],
 ] as const)('coverage counts a rejected vote as %s (§5.4.1, §6, thesis §9.6)', (name, message) => {
-  const seen = new Counted().start(n1, 1, logOf(1, 2));
+  const seen = new CoverageFixture().start(n1, 1, logOf(1, 2));
   seen.step(n1, { term: term(2), hardState: hard(2, 'n3') });
   const { preVote } = message as { preVote: boolean };
   const answer = { to: n2, message: refusal(preVote, 2) };
@@ -193,15 +193,15 @@ test.each([
 });
 
 test('coverage attributes a rejected vote to an outdated log if the voter has not voted (§5.4.1)', () => {
-  const seen = new Counted().start(n1, 1, logOf(1, 2)).step(n1, { term: term(3) });
+  const seen = new CoverageFixture().start(n1, 1, logOf(1, 2)).step(n1, { term: term(3) });
   const answer = { to: n2, message: refusal(false, 3) };
-  const asked = from(n2, ask(false, 3, { index: 9, term: 1 }));
-  seen.step(n1, { messagesAfterSync: [answer] }, [asked]);
+  const voteInput = from(n2, voteRequest(false, 3, { index: 9, term: 1 }));
+  seen.step(n1, { messagesAfterSync: [answer] }, [voteInput]);
   expect(seen.counted()).toEqual({ 'vote-refused-older-log': 1 });
 });
 
 test('coverage counts truncating, rejected, repeated and stale appends at a follower (§5.3)', () => {
-  const seen = new Counted().start(n1, 1, logOf(1, 1, 1)).step(n1, { term: term(2) });
+  const seen = new CoverageFixture().start(n1, 1, logOf(1, 1, 1)).step(n1, { term: term(2) });
   const repeated = append(n1, { at: 2, entries: logOf(1, 1, 1) }).message;
   seen.step(n1, {}, [from(n2, repeated)]);
   seen.step(n1, {}, [from(n2, append(n1, { at: 2, entries: logOf(1) }).message)]);
@@ -220,7 +220,7 @@ test('coverage counts truncating, rejected, repeated and stale appends at a foll
 });
 
 test("coverage counts a leader's batched, pipelined and probing appends (§5.3, thesis §10.2.1)", () => {
-  const seen = new Counted().lead(n1, 1);
+  const seen = new CoverageFixture().lead(n1, 1);
   seen.step(n1, { messages: [append(n2, { at: 1, entries: logOf(1, 1) })] });
   seen.step(n1, { messages: [append(n2, { at: 1, entries: [entry(3, 1)] })] });
   seen.step(n1, {}, [from(n2, response(true, 1))]);
@@ -235,20 +235,20 @@ test("coverage counts a leader's batched, pipelined and probing appends (§5.3, 
 });
 
 test('coverage counts the commit of an older-term entry only once across leaders (§5.4.2)', () => {
-  const seen = new Counted().lead(n1, 2);
+  const seen = new CoverageFixture().lead(n1, 2);
   seen.step(n1, { committed: logOf(1, 2), commitIndex: logIndex(2) });
   seen.lead(n2, 3).step(n2, { committed: logOf(1, 2, 3), commitIndex: logIndex(3) });
   expect(seen.counted(...ELECTED)).toEqual({ 'older-term-committed-with-newer': 1 });
 });
 
 test('coverage counts Figure 8 when a later leader replicates older entries to a majority (§5.4.2)', () => {
-  const seen = new Counted().start(n1, 1, logOf(1, 2)).lead(n1, 4);
+  const seen = new CoverageFixture().start(n1, 1, logOf(1, 2)).lead(n1, 4);
   seen.step(n2, { term: term(4), entries: logOf(1, 2) });
   expect(seen.counted(...ELECTED)).toEqual({ 'figure-8': 2 });
 });
 
 test('coverage counts reads that wait for a commit, share a round or are rejected (§8, thesis §6.4)', () => {
-  const seen = new Counted().lead(n1, 1);
+  const seen = new CoverageFixture().lead(n1, 1);
   const read: Input = { type: 'read', id: 1 };
   seen.step(n1, {}, [read]);
   seen.step(n1, { messages: [append(n2, { at: 1, round: 1 })] }, [read]);
@@ -263,13 +263,13 @@ test('coverage counts reads that wait for a commit, share a round or are rejecte
   });
 });
 
-const question = (lease: boolean): Message => ({
+const readIndexRequest = (lease: boolean): Message => ({
   type: 'read-index',
   term: term(1),
   ask: 8,
   lease,
 });
-const answerTo = (lease: boolean, readIndex?: number): Message => ({
+const readIndexResponse = (lease: boolean, readIndex?: number): Message => ({
   type: 'read-index-response',
   term: term(1),
   ask: 8,
@@ -278,13 +278,15 @@ const answerTo = (lease: boolean, readIndex?: number): Message => ({
 });
 
 test('coverage counts the read index requests of followers and their outcomes (thesis §6.4)', () => {
-  const seen = new Counted().step(n2, { leader: n1 });
-  seen.step(n2, { messages: [{ to: n1, message: question(false) }] });
+  const seen = new CoverageFixture().step(n2, { leader: n1 });
+  seen.step(n2, { messages: [{ to: n1, message: readIndexRequest(false) }] });
   const confirmed = [1, 2].map((id) => ({ id, readIndex: logIndex(1) }));
   seen.step(n2, { reads: confirmed, commitIndex: logIndex(1), committed: [entry(1, 1)] }, [
-    from(n1, answerTo(false, 1)),
+    from(n1, readIndexResponse(false, 1)),
   ]);
-  seen.step(n2, { messages: [{ to: n1, message: answerTo(false) }] }, [from(n1, question(false))]);
+  seen.step(n2, { messages: [{ to: n1, message: readIndexResponse(false) }] }, [
+    from(n1, readIndexRequest(false)),
+  ]);
   expect(seen.counted()).toEqual({
     'read-index-asked': 1,
     'follower-read-served': 2,
@@ -295,11 +297,13 @@ test('coverage counts the read index requests of followers and their outcomes (t
 });
 
 test('coverage counts lease reads and their fallback to a quorum round (thesis §6.4.1)', () => {
-  const seen = new Counted().lead(n1, 1);
+  const seen = new CoverageFixture().lead(n1, 1);
   const lease: Input = { type: 'read', id: 1, lease: true };
   const byLease = { id: 1, readIndex: logIndex(1), leaseEndNs: 9 };
   seen.step(n1, { reads: [byLease] }, [lease]);
-  seen.step(n1, { messages: [{ to: n2, message: answerTo(true, 1) }] }, [from(n2, question(true))]);
+  seen.step(n1, { messages: [{ to: n2, message: readIndexResponse(true, 1) }] }, [
+    from(n2, readIndexRequest(true)),
+  ]);
   seen.step(n1, { messages: [append(n2, { at: 1, round: 1 })] }, [lease]);
   seen.step(n1, { transferee: n2, messages: [append(n2, { at: 1, round: 2 })] }, [lease]);
   expect(seen.counted(...ELECTED)).toEqual({
@@ -312,7 +316,7 @@ test('coverage counts lease reads and their fallback to a quorum round (thesis �
 });
 
 test('coverage counts completed, aborted and rejected leadership transfers (thesis §3.10)', () => {
-  const seen = new Counted().lead(n1, 1);
+  const seen = new CoverageFixture().lead(n1, 1);
   const wish = from(n1, { type: 'timeout-now', term: term(1) });
   seen.step(n1, { transfers: [{ id: 1, type: 'refused', why: '' }] });
   seen.step(n1, { transferee: n2, refused: [4, 5] });
@@ -325,8 +329,13 @@ test('coverage counts completed, aborted and rejected leadership transfers (thes
     ],
   });
   seen.step(n2, { leader: n1, term: term(1) }).step(n2, {}, [wish]);
-  const ask = { type: 'request-vote', preVote: false, term: term(2), lastLog: LOG_START } as const;
-  const request = { ...ask, transfer: true } as const;
+  const voteRequest = {
+    type: 'request-vote',
+    preVote: false,
+    term: term(2),
+    lastLog: LOG_START,
+  } as const;
+  const request = { ...voteRequest, transfer: true } as const;
   const stands = { role: 'candidate', term: term(2), leader: undefined } as const;
   const messagesAfterSync = [{ to: n1, message: request }];
   seen.step(n2, { ...stands, hardState: hard(2, n2), messagesAfterSync }, [wish]);
@@ -352,14 +361,14 @@ test('coverage counts completed, aborted and rejected leadership transfers (thes
 });
 
 test('coverage counts proposals that are rejected or replaced by another leader (§5.3)', () => {
-  const seen = new Counted().lead(n1, 1);
+  const seen = new CoverageFixture().lead(n1, 1);
   seen.step(n1, { accepted: [{ id: 1, index: logIndex(1), term: term(1) }], refused: [2] });
   seen.coverage.applied?.({ node: n1, number: 1 }, entry(1, 2), undefined);
   expect(seen.counted(...ELECTED)).toEqual({ 'proposal-refused': 1, 'proposal-replaced': 1 });
 });
 
 test('coverage counts forwarded, timed-out and lost client requests', () => {
-  const seen = new Counted().step(n2, { leader: n1 });
+  const seen = new CoverageFixture().step(n2, { leader: n1 });
   const { coverage } = seen;
   const incarnation = { node: n2, number: 1 };
   const read = { type: 'read', key: 'k', consistency: 'linearizable' } as const;
@@ -367,7 +376,7 @@ test('coverage counts forwarded, timed-out and lost client requests', () => {
     type: 'command',
     command: { type: 'put', key: 'k', value: 'v' },
   } as const;
-  const late: Answer = { type: 'refused', error: TIMED_OUT };
+  const late: StoreResponse = { type: 'refused', error: TIMED_OUT };
   coverage.submitted?.(incarnation, 1, write);
   coverage.answered?.(incarnation, 1, late);
   coverage.submitted?.({ node: n1, number: 1 }, 2, read);
@@ -388,9 +397,9 @@ test('coverage counts forwarded, timed-out and lost client requests', () => {
 });
 
 test('coverage counts the effect of an entry once, even if several nodes apply it', () => {
-  const seen = new Counted();
+  const seen = new CoverageFixture();
   const { coverage } = seen;
-  const counted = (index: number, command: Command, applied: Partial<Applied>): void => {
+  const counted = (index: number, command: Command, applied: Partial<ApplyOutcome>): void => {
     const data = encodeStamped({ timeMs: 0, acknowledged: 0, command });
     const result = { type: 'done', applied: true, value: null } as const;
     const whole = { result, isRepeated: false, expired: { sessions: 0, locks: 0 }, ...applied };
@@ -425,7 +434,7 @@ test('coverage counts the effect of an entry once, even if several nodes apply i
 });
 
 test('coverage counts a session retry that succeeds at another node (thesis §6.3)', () => {
-  const seen = new Counted().step(n1, { leader: n1 }).step(n2, { leader: n2 });
+  const seen = new CoverageFixture().step(n1, { leader: n1 }).step(n2, { leader: n2 });
   const { coverage } = seen;
   const session = { id: 7, sequence: 1, acknowledged: 0 };
   const what = { type: 'command', command: { type: 'delete', key: 'k' }, session } as const;
@@ -439,7 +448,7 @@ test('coverage counts a session retry that succeeds at another node (thesis §6.
 });
 
 test('coverage counts stops, restarts, group commits and segment rotations', () => {
-  const seen = new Counted();
+  const seen = new CoverageFixture();
   const { coverage } = seen;
   const incarnation = { node: n1, number: 1 };
   coverage.written?.(incarnation, 'wal-1', 10, [{}, {}]);
@@ -465,7 +474,7 @@ test('coverage counts stops, restarts, group commits and segment rotations', () 
 });
 
 test('coverage counts environment events by kind, and crashes also by port call', () => {
-  const seen = new Counted();
+  const seen = new CoverageFixture();
   seen.coverage.happened?.({ kind: 'message-lost', node: n1 });
   seen.coverage.happened?.({ kind: 'crashed-at-port', node: n1, call: 'Disk.sync' });
   expect(seen.counted()).toEqual({
@@ -483,8 +492,8 @@ test('every disk counter and port call has a coverage counter with a description
 });
 
 test('the list of uncovered counters omits those that need a larger cluster', () => {
-  const counts = noCounts();
-  expect(neverCounted(counts)).toContain('split-vote');
-  expect(neverCounted(counts, 2)).not.toContain('split-vote');
-  expect(neverCounted({ ...counts, restarted: 1 })).not.toContain('restarted');
+  const counts = zeroCounts();
+  expect(findUncovered(counts)).toContain('split-vote');
+  expect(findUncovered(counts, 2)).not.toContain('split-vote');
+  expect(findUncovered({ ...counts, restarted: 1 })).not.toContain('restarted');
 });

@@ -3,16 +3,16 @@ import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import { COVERAGE, COVERAGE_NAMES, type CoverageName } from './names.ts';
-import { countStep, type SeenCluster, type SeenNode } from './steps.ts';
+import { countStep, type TrackedCluster, type TrackedNode } from './steps.ts';
 import {
   countSnapshot,
   countSnapshotStep,
   countSnapshotStop,
-  type SeenSnapshots,
+  type TrackedSnapshots,
 } from './snapshots.ts';
 import { TIMED_OUT } from '../../raft/driver/pending.ts';
-import { countApplied, SeenSessions } from './entries.ts';
-import type { Life, SimObserver, Stop } from '../observer.ts';
+import { countApplied, SessionTracker } from './entries.ts';
+import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
 
 export { COVERAGE, COVERAGE_NAMES, type Counter, type CoverageName } from './names.ts';
 
@@ -24,7 +24,7 @@ export interface Coverage extends SimObserver {
   counts(): Counts;
 }
 
-export function noCounts(): Counts {
+export function zeroCounts(): Counts {
   return Object.fromEntries(COVERAGE_NAMES.map((name) => [name, 0])) as Counts;
 }
 
@@ -38,35 +38,38 @@ export function addCounts(sum: Counts, counts: Counts): void {
  *
  * @param nodes - the fixed cluster size, if any; counters that need more nodes are omitted
  */
-export function neverCounted(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
+export function findUncovered(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
   return COVERAGE_NAMES.filter((name) => {
     const { nodes: nodesMin = 1 } = COVERAGE[name];
     return counts[name] === 0 && nodes >= nodesMin;
   });
 }
 
-interface SeenLife extends SeenNode {
+interface TrackedIncarnation extends TrackedNode {
   /** The segment that the node last wrote to. */
   file: string | undefined;
   /** Whether the node has finished recovery. */
   isServing: boolean;
   /** The pending requests by id. The value is true if the request was forwarded to the leader. */
   requests: Map<number, boolean>;
-  readonly snapshots: SeenSnapshots;
+  readonly snapshots: TrackedSnapshots;
 }
 
 /** Creates an observer that counts the environment events and Raft situations of a run. */
-export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Coverage {
-  const counts = noCounts();
-  const lives = new Map(parts.nodes.map((node): [NodeId, SeenLife] => [node, seenLife(node)]));
-  const cluster: SeenCluster = {
-    nodes: [...lives.values()],
+export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Coverage {
+  const counts = zeroCounts();
+  const incarnations = new Map(
+    options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, trackIncarnation(node)]),
+  );
+  const cluster: TrackedCluster = {
+    nodes: [...incarnations.values()],
     committed: 0,
     candidacies: new Map(),
   };
   let lastApplied = 0;
-  const sessions = new SeenSessions(counts);
-  const of = (node: NodeId): SeenLife => defined(lives.get(node), 'the node is in the cluster');
+  const sessions = new SessionTracker(counts);
+  const of = (node: NodeId): TrackedIncarnation =>
+    defined(incarnations.get(node), 'the node is in the cluster');
   return {
     counts: () => ({ ...counts }),
     snapshot({ node }, event) {
@@ -117,7 +120,7 @@ export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Cove
       if (seen.file !== undefined && seen.file !== file) counts['segment-rotated'] += 1;
       seen.file = file;
     },
-    applied({ node }: Life, entry, applied) {
+    applied({ node }: Incarnation, entry, applied) {
       const { index, term } = entry;
       if (applied !== undefined && index > lastApplied) {
         lastApplied = index;
@@ -159,7 +162,7 @@ export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Cove
   };
 }
 
-function seenLife(node: NodeId): SeenLife {
+function trackIncarnation(node: NodeId): TrackedIncarnation {
   return {
     node,
     role: 'follower',
@@ -182,7 +185,7 @@ function seenLife(node: NodeId): SeenLife {
   };
 }
 
-function countStop(counts: Counts, { isServing }: SeenLife, stop: Stop): void {
+function countStop(counts: Counts, { isServing }: TrackedIncarnation, stop: StopReason): void {
   if (!isServing) counts['crashed-in-recovery'] += 1;
   switch (stop.type) {
     case 'killed':

@@ -1,6 +1,6 @@
 import type { Entry, NodeId } from '../../raft/core/types.ts';
-import type { Answer, Request } from '../../raft/driver/requests.ts';
-import type { Applied } from '../../raft/kv/state-machine.ts';
+import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
+import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { CoverageName } from './names.ts';
 
@@ -10,7 +10,7 @@ type Counts = Record<CoverageName, number>;
 export function countApplied(
   counts: Counts,
   { data }: Entry,
-  { result, isRepeated, expired }: Applied,
+  { result, isRepeated, expired }: ApplyOutcome,
 ): void {
   counts['session-expired'] += expired.sessions;
   counts['lock-expired'] += expired.locks;
@@ -30,7 +30,7 @@ export function countApplied(
 }
 
 /** Tracks session sequence numbers in order to count retries that succeed. */
-export class SeenSessions {
+export class SessionTracker {
   readonly #counts: Counts;
   readonly #sequences = new Set<string>();
   /** The pending requests that repeat a sequence number, by node. */
@@ -48,7 +48,7 @@ export class SeenSessions {
     this.#retries.set(node, retries.add(request));
   }
 
-  answered(node: NodeId, request: number, answer: Answer): void {
+  answered(node: NodeId, request: number, answer: StoreResponse): void {
     const isRetry = this.#retries.get(node)?.delete(request) === true;
     if (isRetry && answer.type === 'ok') this.#counts['session-retry-answered'] += 1;
   }

@@ -2,18 +2,18 @@ import { isJoint, isMember, isVoter, members } from '../../raft/core/configurati
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Input, Ready } from '../../raft/core/types.ts';
 import type { Counts } from './coverage.ts';
-import type { SeenNode } from './steps.ts';
+import type { TrackedNode } from './steps.ts';
 
 /** Counts the membership events of a step. `seen` is the node's state before the step. */
 export function countMembership(
   counts: Counts,
-  seen: SeenNode,
+  seen: TrackedNode,
   inputs: readonly Input[],
   ready: Ready,
 ): void {
   for (const input of inputs) {
     if (input.type === 'message' && input.message.type === 'request-vote') {
-      countStranger(counts, seen, input.from, ready);
+      countNonMemberVote(counts, seen, input.from, ready);
     }
   }
   const first = ready.entries[0];
@@ -30,12 +30,17 @@ export function countMembership(
 }
 
 /** Returns whether the node's configuration is committed and excludes the node as a voter. */
-export function hasLeft({ node }: SeenNode, ready: Ready): boolean {
+export function hasLeft({ node }: TrackedNode, ready: Ready): boolean {
   const { configuration, configurationIndex, commitIndex } = ready;
   return !isVoter(configuration, node) && configurationIndex <= commitIndex;
 }
 
-function countStranger(counts: Counts, seen: SeenNode, from: SeenNode['node'], ready: Ready): void {
+function countNonMemberVote(
+  counts: Counts,
+  seen: TrackedNode,
+  from: TrackedNode['node'],
+  ready: Ready,
+): void {
   const { configuration } = ready;
   if (isMember(configuration, from)) return;
   // A node without a configuration cannot know that the candidate was removed.
@@ -49,7 +54,7 @@ function countStranger(counts: Counts, seen: SeenNode, from: SeenNode['node'], r
 
 function countConfigurations(
   counts: Counts,
-  seen: SeenNode,
+  seen: TrackedNode,
   firstIndex: number,
   { entries, role, configuration }: Ready,
 ): void {
@@ -72,7 +77,7 @@ function countConfigurations(
   }
 }
 
-function countLeader(counts: Counts, seen: SeenNode, ready: Ready): void {
+function countLeader(counts: Counts, seen: TrackedNode, ready: Ready): void {
   const isElected = seen.role !== 'leader' || seen.term !== ready.term;
   if (isElected && isJoint(ready.configuration)) counts['elected-while-joint'] += 1;
   if (isElected && !isVoter(ready.configuration, seen.node))

@@ -207,7 +207,7 @@ const ENTRIES = {
 } as const;
 
 /** Counters for log writes, stops and starts. */
-const LIVES = {
+const LIFECYCLE = {
   'group-commit': { description: 'one sync made the records of several steps durable' },
   'segment-rotated': { description: 'a log started a new segment' },
   restarted: { description: 'a node restarted' },
@@ -333,17 +333,17 @@ const CRASHES = {
 } as const;
 
 /** The kinds of `EnvironmentEvent`. */
-export type HappeningKind = keyof typeof DISKS | keyof typeof MACHINES;
+export type EnvironmentEventKind = keyof typeof DISKS | keyof typeof MACHINES;
 
 export type CoverageName =
   | keyof typeof STEPS
   | keyof typeof MEMBERSHIP
   | keyof typeof REQUESTS
   | keyof typeof ENTRIES
-  | keyof typeof LIVES
+  | keyof typeof LIFECYCLE
   | keyof typeof SNAPSHOTS
   | keyof typeof CRASHES
-  | HappeningKind;
+  | EnvironmentEventKind;
 
 /** All counters that a large search must reach, by name. */
 export const COVERAGE: Readonly<Record<CoverageName, Counter>> = {
@@ -351,7 +351,7 @@ export const COVERAGE: Readonly<Record<CoverageName, Counter>> = {
   ...MEMBERSHIP,
   ...REQUESTS,
   ...ENTRIES,
-  ...LIVES,
+  ...LIFECYCLE,
   ...SNAPSHOTS,
   ...DISKS,
   ...MACHINES,

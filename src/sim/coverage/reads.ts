@@ -1,6 +1,6 @@
 import type { Input, Ready } from '../../raft/core/types.ts';
 import type { Counts } from './coverage.ts';
-import type { SeenNode } from './steps.ts';
+import type { TrackedNode } from './steps.ts';
 
 /**
  * Counts read index requests, their responses and lease reads.
@@ -49,7 +49,7 @@ export function countReadIndex(counts: Counts, inputs: readonly Input[], ready: 
 /** Counts the outcomes and side effects of leadership transfers. */
 export function countTransfers(
   counts: Counts,
-  seen: SeenNode,
+  seen: TrackedNode,
   inputs: readonly Input[],
   ready: Ready,
 ): void {
@@ -59,12 +59,12 @@ export function countTransfers(
     else counts[seen.transferee === undefined ? 'transfer-refused' : 'transfer-aborted'] += 1;
   }
   if (transferee !== undefined) counts['refused-while-transferring'] += refused.length;
-  const isAsked = inputs.some(
+  const hasTimeoutNow = inputs.some(
     (input) => input.type === 'message' && input.message.type === 'timeout-now',
   );
-  const stands = messagesAfterSync.some(
+  const isCandidate = messagesAfterSync.some(
     ({ message }) => message.type === 'request-vote' && message.transfer === true,
   );
-  if (stands) seen.transferTerm = ready.term;
-  else if (isAsked) counts['timeout-now-late'] += 1;
+  if (isCandidate) seen.transferTerm = ready.term;
+  else if (hasTimeoutNow) counts['timeout-now-late'] += 1;
 }

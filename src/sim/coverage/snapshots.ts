@@ -4,7 +4,7 @@ import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { Counts } from './coverage.ts';
 
 /** The state of a node's snapshots in progress, as tracked by coverage. */
-export interface SeenSnapshots {
+export interface TrackedSnapshots {
   isTaking: boolean;
   /** The progress of an incoming snapshot, until it is aborted or durably installed. */
   receiving: 'nothing' | 'chunks' | 'whole';
@@ -12,7 +12,7 @@ export interface SeenSnapshots {
   installing: number;
 }
 
-export function countSnapshot(counts: Counts, seen: SeenSnapshots, event: SnapshotEvent): void {
+export function countSnapshot(counts: Counts, seen: TrackedSnapshots, event: SnapshotEvent): void {
   switch (event.type) {
     case 'restored':
       if (event.last !== undefined) counts['snapshot-restored'] += 1;
@@ -55,7 +55,7 @@ export function countSnapshot(counts: Counts, seen: SeenSnapshots, event: Snapsh
 
 export function countSnapshotStep(
   counts: Counts,
-  seen: SeenSnapshots,
+  seen: TrackedSnapshots,
   inputs: readonly Input[],
   ready: Ready,
 ): void {
@@ -76,7 +76,7 @@ export function countSnapshotStep(
 }
 
 /** Counts the snapshot operations that a node's stop interrupted. */
-export function countSnapshotStop(counts: Counts, seen: SeenSnapshots): void {
+export function countSnapshotStop(counts: Counts, seen: TrackedSnapshots): void {
   if (seen.isTaking) counts['crash-while-snapshotting'] += 1;
   if (seen.receiving === 'chunks') counts['crash-while-receiving'] += 1;
   if (seen.receiving === 'whole') counts['crash-while-installing'] += 1;

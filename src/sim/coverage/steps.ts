@@ -14,7 +14,7 @@ import type { Counts } from './coverage.ts';
 import { countReadIndex, countTransfers } from './reads.ts';
 
 /** The state of a node that coverage tracks between steps. */
-export interface SeenNode {
+export interface TrackedNode {
   readonly node: NodeId;
   role: Role;
   term: number;
@@ -40,8 +40,8 @@ export interface SeenNode {
 }
 
 /** The cluster-wide state that coverage tracks. */
-export interface SeenCluster {
-  readonly nodes: SeenNode[];
+export interface TrackedCluster {
+  readonly nodes: TrackedNode[];
   /** The highest index that any node has committed. */
   committed: number;
   /** The number of candidates and the election outcome of each term. */
@@ -51,8 +51,8 @@ export interface SeenCluster {
 /** Counts the events of a step and updates the tracked state. */
 export function countStep(
   counts: Counts,
-  cluster: SeenCluster,
-  seen: SeenNode,
+  cluster: TrackedCluster,
+  seen: TrackedNode,
   inputs: readonly Input[],
   ready: Ready,
 ): void {
@@ -75,7 +75,7 @@ export function countStep(
   countMembership(counts, seen, inputs, ready);
   if (ready.role !== seen.role || ready.term !== seen.term) {
     countRole(counts, cluster, seen, ready);
-  } else if (ready.role === 'pre-candidate' && asksPreVotes(ready)) {
+  } else if (ready.role === 'pre-candidate' && requestsPreVotes(ready)) {
     counts['pre-vote-started'] += 1;
     counts['pre-vote-failed'] += 1;
   }
@@ -106,7 +106,12 @@ export function countStep(
 }
 
 /** Returns 1 if the append may be rejected for a log mismatch, otherwise 0. */
-function countAppend(counts: Counts, seen: SeenNode, message: AppendEntries, ready: Ready): number {
+function countAppend(
+  counts: Counts,
+  seen: TrackedNode,
+  message: AppendEntries,
+  ready: Ready,
+): number {
   if (message.term < ready.term) {
     counts['append-of-older-term'] += 1;
     return 0;
@@ -120,7 +125,7 @@ function countAppend(counts: Counts, seen: SeenNode, message: AppendEntries, rea
   return 1;
 }
 
-function countRole(counts: Counts, cluster: SeenCluster, seen: SeenNode, ready: Ready): void {
+function countRole(counts: Counts, cluster: TrackedCluster, seen: TrackedNode, ready: Ready): void {
   const { node, role, term } = seen;
   const isNewTerm = ready.term > term;
   const { candidacies } = cluster;
@@ -154,16 +159,21 @@ function countRole(counts: Counts, cluster: SeenCluster, seen: SeenNode, ready: 
       if (candidacy.failed === 2 && !candidacy.isWon) counts['split-vote'] += 1;
     }
   }
-  if (ready.role === 'pre-candidate' && asksPreVotes(ready)) counts['pre-vote-started'] += 1;
+  if (ready.role === 'pre-candidate' && requestsPreVotes(ready)) counts['pre-vote-started'] += 1;
 }
 
-function asksPreVotes({ messages }: Ready): boolean {
+function requestsPreVotes({ messages }: Ready): boolean {
   const message = messages.at(-1)?.message;
   return message?.type === 'request-vote' && message.preVote;
 }
 
 /** Returns the latest read round among the appends, or -1 if there are none. */
-function countMessages(counts: Counts, seen: SeenNode, ready: Ready, rejectable: number): number {
+function countMessages(
+  counts: Counts,
+  seen: TrackedNode,
+  ready: Ready,
+  rejectable: number,
+): number {
   let rejected = 0;
   let round = -1;
   for (const { to, message } of ready.messages) {
@@ -182,7 +192,7 @@ function countMessages(counts: Counts, seen: SeenNode, ready: Ready, rejectable:
 }
 
 /** All waiting reads join the next round. A leader starts no round before its first commit. */
-function countReads(counts: Counts, seen: SeenNode, reads: number, round: number): void {
+function countReads(counts: Counts, seen: TrackedNode, reads: number, round: number): void {
   const waiting = seen.waitingReads + reads;
   const isOpened = round > seen.round && seen.round >= 0;
   if (round > seen.round) seen.round = round;
@@ -198,36 +208,41 @@ function countReads(counts: Counts, seen: SeenNode, reads: number, round: number
 }
 
 /** Counts granted and rejected votes. The reason for a rejection is derived from the request. */
-function countVotes(counts: Counts, seen: SeenNode, inputs: readonly Input[], ready: Ready): void {
+function countVotes(
+  counts: Counts,
+  seen: TrackedNode,
+  inputs: readonly Input[],
+  ready: Ready,
+): void {
   for (const { to, message } of ready.messagesAfterSync) {
     if (message.type !== 'vote-response') continue;
-    const asked = requestOf(inputs, to, message.preVote);
+    const request = findVoteRequest(inputs, to, message.preVote);
     if (message.granted) {
       counts['vote-granted'] += 1;
-      if (asked?.transfer === true && seen.leader !== undefined) {
+      if (request?.transfer === true && seen.leader !== undefined) {
         counts['transfer-vote-overrode'] += 1;
       }
       continue;
     }
     if (message.preVote) {
       counts['pre-vote-refused'] += 1;
-      if (asked === undefined || asked.term <= ready.term) continue;
+      if (request === undefined || request.term <= ready.term) continue;
       counts[
-        isBehind(asked, seen) ? 'pre-vote-refused-older-log' : 'pre-vote-refused-disturbance'
+        isBehind(request, seen) ? 'pre-vote-refused-older-log' : 'pre-vote-refused-disturbance'
       ] += 1;
       continue;
     }
-    if (asked === undefined) continue;
+    if (request === undefined) continue;
     const { votedFor } = ready.hardState ?? seen;
-    if (asked.term < ready.term) counts['vote-refused-older-term'] += 1;
+    if (request.term < ready.term) counts['vote-refused-older-term'] += 1;
     // The voter did not even adopt the candidate's term.
-    else if (asked.term > ready.term) counts['vote-refused-disturbance'] += 1;
+    else if (request.term > ready.term) counts['vote-refused-disturbance'] += 1;
     else if (votedFor !== undefined && votedFor !== to) counts['vote-refused-given-already'] += 1;
     else counts['vote-refused-older-log'] += 1;
   }
 }
 
-function requestOf(
+function findVoteRequest(
   inputs: readonly Input[],
   from: Envelope['to'],
   preVote: boolean,
@@ -240,15 +255,15 @@ function requestOf(
   return undefined;
 }
 
-function isBehind({ lastLog }: RequestVote, { terms }: SeenNode): boolean {
+function isBehind({ lastLog }: RequestVote, { terms }: TrackedNode): boolean {
   const lastTerm = terms.at(-1) ?? 0;
   return lastLog.term === lastTerm ? lastLog.index < terms.length - 1 : lastLog.term < lastTerm;
 }
 
 function countEntries(
   counts: Counts,
-  cluster: SeenCluster,
-  seen: SeenNode,
+  cluster: TrackedCluster,
+  seen: TrackedNode,
   { entries, term }: Ready,
 ): void {
   const { terms } = seen;
@@ -269,8 +284,8 @@ function countEntries(
  * commit (Raft §5.4.2, Figure 8c).
  */
 function isFigure8(
-  { nodes, committed }: SeenCluster,
-  { node, configuration }: SeenNode,
+  { nodes, committed }: TrackedCluster,
+  { node, configuration }: TrackedNode,
   { index, term }: Entry,
 ): boolean {
   if (index <= committed) return false;
@@ -282,7 +297,7 @@ function isFigure8(
 
 function countCommitted(
   counts: Counts,
-  cluster: SeenCluster,
+  cluster: TrackedCluster,
   { committed, commitIndex, role, term }: Ready,
 ): void {
   if (commitIndex <= cluster.committed) return;

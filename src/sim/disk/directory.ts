@@ -1,11 +1,11 @@
 import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
-import type { NameFate } from './events.ts';
+import type { NameChangeOutcome } from './events.ts';
 import { SimFile } from './file.ts';
 
 interface NameChange {
   readonly sequence: number;
-  readonly change: NameFate['change'];
+  readonly change: NameChangeOutcome['change'];
   readonly name: string;
   /** The file that the name now refers to. Undefined for a removal. */
   readonly file: SimFile | undefined;
@@ -82,18 +82,18 @@ export class SimDirectory {
   }
 
   /** Fails a sync: each change up to `sequence` randomly becomes durable or never does. */
-  drop(sequence: number, random: Random): NameFate[] {
+  drop(sequence: number, random: Random): NameChangeOutcome[] {
     return this.#take(sequence).map((change) => this.#decide(change, random));
   }
 
   /** Simulates a power failure, which each unsynced change survives independently. */
-  powerFailure(random: Random): NameFate[] {
+  powerFailure(random: Random): NameChangeOutcome[] {
     const fates = this.#take(Infinity).map((change) => this.#decide(change, random));
     this.#names = new Map(this.#durable);
     return fates;
   }
 
-  #decide(change: NameChange, random: Random): NameFate {
+  #decide(change: NameChange, random: Random): NameChangeOutcome {
     const survived = random.integer(0, 1) === 1;
     if (survived) apply(this.#durable, change);
     return { change: change.change, name: change.name, survived };

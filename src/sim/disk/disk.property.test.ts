@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { assert, defined } from '../../lib/assert.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
-import type { TornReport, WriteFate } from './events.ts';
-import { LoneDisk } from '../testing/lone-disk.ts';
+import type { TornReport, WriteOutcome } from './events.ts';
+import { DiskFixture } from '../testing/disk-fixture.ts';
 
 /**
  * The model stores contents as Latin-1 strings, which are easy to compare, slice and keep in sets.
@@ -86,7 +86,7 @@ function settle(file: ModelFile): void {
 }
 
 /** Returns every content that a write with this fate may leave. */
-function torn(text: string, written: Write, fate: WriteFate): string[] {
+function torn(text: string, written: Write, fate: WriteOutcome): string[] {
   const { at, text: added } = written;
   if (fate.shape === 'none') return [text];
   if (fate.shape === 'whole') return [done(text, written)];
@@ -163,7 +163,7 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
   let promised = 0;
   for (let seed = 1; seed <= 200; seed++) {
     const random = makeRandom(seed);
-    const lone = new LoneDisk(seed);
+    const lone = new DiskFixture(seed);
     const model = new Model();
     let named = 0;
     for (let incarnation = 0; incarnation < 4; incarnation++) {

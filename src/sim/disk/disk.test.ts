@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
-import { LoneDisk } from '../testing/lone-disk.ts';
+import { DiskFixture } from '../testing/disk-fixture.ts';
 
 function bytes(random: Random, size: number): Uint8Array {
   return Uint8Array.from({ length: size }, () => random.integer(1, 255));
 }
 
-async function contents(lone: LoneDisk): Promise<Map<string, Uint8Array>> {
+async function contents(lone: DiskFixture): Promise<Map<string, Uint8Array>> {
   const handle = lone.disk.attach();
   return lone.drive(async () => {
     const found = new Map<string, Uint8Array>();
@@ -19,7 +19,7 @@ async function contents(lone: LoneDisk): Promise<Map<string, Uint8Array>> {
 test('synced data with a synced name survives a power failure, while unsynced data may be lost', async () => {
   const sizes = new Set<number>();
   for (let seed = 1; seed <= 60; seed++) {
-    const lone = new LoneDisk(seed);
+    const lone = new DiskFixture(seed);
     const handle = lone.disk.attach();
     const random = makeRandom(seed);
     const [first, second] = [bytes(random, 700), bytes(random, 1500)];
@@ -46,7 +46,7 @@ test('synced data with a synced name survives a power failure, while unsynced da
 });
 
 test("a kill keeps the page cache, and the old handle's calls are ignored and never settle", async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   const old = lone.disk.attach();
   old.append('a', Uint8Array.of(1, 2, 3));
   let hasSettled = false;
@@ -61,7 +61,7 @@ test("a kill keeps the page cache, and the old handle's calls are ignored and ne
 });
 
 test('a disk call has no effect if an observer detaches the handle during the call', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   const handle = lone.disk.attach();
   lone.tap = (event) => {
     if (event.type === 'call') handle.detach();
@@ -72,7 +72,7 @@ test('a disk call has no effect if an observer detaches the handle during the ca
 });
 
 test('a full disk writes a prefix and throws ENOSPC, and freed space can be reused', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   const handle = lone.disk.attach();
   const heal = lone.disk.full(5);
   handle.append('a', Uint8Array.of(1, 2, 3));
@@ -92,7 +92,7 @@ test('a full disk writes a prefix and throws ENOSPC, and freed space can be reus
 test('after a failed sync the next sync succeeds, but the data may still be lost (fsyncgate)', async () => {
   let lost = 0;
   for (let seed = 1; seed <= 40; seed++) {
-    const lone = new LoneDisk(seed);
+    const lone = new DiskFixture(seed);
     const handle = lone.disk.attach();
     const written = bytes(makeRandom(seed), 2000);
     await lone.drive(async () => {
@@ -113,7 +113,7 @@ test('after a failed sync the next sync succeeds, but the data may still be lost
 });
 
 test('a cancelled sync fault has no effect, and reads succeed again after a read fault ends', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   const handle = lone.disk.attach();
   handle.append('a', Uint8Array.of(1));
   lone.disk.failNextSync()();
@@ -127,7 +127,7 @@ test('a cancelled sync fault has no effect, and reads succeed again after a read
 });
 
 test('a slow disk adds latency until it is healed', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   const handle = lone.disk.attach();
   const time = async (): Promise<number> => {
     const before = lone.sim.now();
@@ -142,7 +142,7 @@ test('a slow disk adds latency until it is healed', async () => {
 });
 
 test('a flipped bit is visible to the next reader and survives a power failure', async () => {
-  const lone = new LoneDisk(1);
+  const lone = new DiskFixture(1);
   const handle = lone.disk.attach();
   handle.append('a', Uint8Array.of(1, 2, 3));
   await lone.drive(async () => {

@@ -51,7 +51,7 @@ export class SimDisk {
   readonly #readErrorRandom: Random;
   #directory = new SimDirectory();
   /** Whether the directory is currently a copy of another node's. */
-  isBorrowed = false;
+  isCopy = false;
   readonly #calls = new Set<Call>();
   /** The latency that unsynced appends add to the next sync, by file. */
   readonly #writeDebtNs = new Map<string, number>();
@@ -130,7 +130,7 @@ export class SimDisk {
       const bytes = file.dirtyBytes;
       if (bytes > 0) this.#emit({ type: 'cache-kept', name, bytes });
       // After a failed sync the cached pages count as clean, so the kernel may evict them.
-      const isEvicted = file.hasGhosts && random.integer(0, 1) === 1 && file.evict();
+      const isEvicted = file.hasDroppedData && random.integer(0, 1) === 1 && file.evict();
       if (isEvicted) this.#emit({ type: 'evicted', name });
     }
   }
@@ -159,17 +159,17 @@ export class SimDisk {
    * Returns copies of the durable files, or undefined while unsynced directory changes make the set
    * uncertain.
    *
-   * @param isMeant - selects the files; the names of other files may be unsynced
+   * @param isSelected - selects the files; the names of other files may be unsynced
    */
-  settledFiles(
-    isMeant: (name: string) => boolean = () => true,
+  durableFiles(
+    isSelected: (name: string) => boolean = () => true,
   ): readonly { readonly name: string; readonly bytes: Uint8Array }[] | undefined {
     const { names, durable } = this.#directory;
     for (const name of new Set([...names.keys(), ...durable.keys()])) {
-      if (isMeant(name) && durable.get(name) !== names.get(name)) return undefined;
+      if (isSelected(name) && durable.get(name) !== names.get(name)) return undefined;
     }
     return [...durable]
-      .filter(([name]) => isMeant(name))
+      .filter(([name]) => isSelected(name))
       .map(([name, file]) => ({ name, bytes: file.durable() }));
   }
 
@@ -221,17 +221,17 @@ export class SimDisk {
    * @returns a function that restores the original; undefined if there is nothing to copy or the
    *   directory is already a copy
    */
-  borrow(from: SimDisk): (() => void) | undefined {
-    const files = from.settledFiles() ?? [];
-    if (files.length === 0 || this.isBorrowed) return undefined;
+  replaceWithCopy(from: SimDisk): (() => void) | undefined {
+    const files = from.durableFiles() ?? [];
+    if (files.length === 0 || this.isCopy) return undefined;
     const own = this.#directory;
     this.#directory = SimDirectory.of(files);
-    this.isBorrowed = true;
+    this.isCopy = true;
     this.#emit({ type: 'borrowed' });
     return () => {
       this.kill();
       this.#directory = own;
-      this.isBorrowed = false;
+      this.isCopy = false;
       this.#emit({ type: 'given-back' });
     };
   }
@@ -307,7 +307,7 @@ export class SimDisk {
     for (const { probability } of this.#readErrors) {
       if (this.#readErrorRandom.float() < probability) throw new DiskError('EIO', 'read', name);
     }
-    if (file.hasGhosts) this.#emit({ type: 'ghost-read', name });
+    if (file.hasDroppedData) this.#emit({ type: 'ghost-read', name });
     return file.read(from, to);
   }
 

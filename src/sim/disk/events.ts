@@ -11,7 +11,7 @@ export type DiskOperation =
 export type TornShape = 'none' | 'prefix' | 'whole' | 'holes';
 
 /** Whether an unsynced directory change survived a power failure. */
-export interface NameFate {
+export interface NameChangeOutcome {
   readonly change: 'create' | 'rename' | 'remove';
   /** The name that was added or removed. */
   readonly name: string;
@@ -19,7 +19,7 @@ export interface NameFate {
 }
 
 /** What survived of one unsynced append or preallocation. */
-export interface WriteFate {
+export interface WriteOutcome {
   readonly name: string;
   /** The size of the write. */
   readonly bytes: number;
@@ -28,8 +28,8 @@ export interface WriteFate {
 
 /** The effect of a power failure. Both lists are empty if everything was synced. */
 export interface TornReport {
-  readonly writes: readonly WriteFate[];
-  readonly names: readonly NameFate[];
+  readonly writes: readonly WriteOutcome[];
+  readonly names: readonly NameChangeOutcome[];
 }
 
 /**
@@ -49,8 +49,8 @@ export type DiskEvent =
       readonly code: 'EIO' | 'ENOSPC';
     }
   /** Emitted after a power failure or a failed sync. */
-  | { readonly type: 'write-fate'; readonly fate: WriteFate }
-  | { readonly type: 'name-fate'; readonly fate: NameFate }
+  | { readonly type: 'write-fate'; readonly fate: WriteOutcome }
+  | { readonly type: 'name-fate'; readonly fate: NameChangeOutcome }
   /** The process died, and its unsynced bytes stay in the page cache. */
   | { readonly type: 'cache-kept'; readonly name: string; readonly bytes: number }
   /** A read returned cached bytes that a failed sync had dropped. */

@@ -1,6 +1,6 @@
 import type { Random } from '../../lib/prng.ts';
 import { GrowingBytes } from './bytes.ts';
-import type { TornShape, WriteFate } from './events.ts';
+import type { TornShape, WriteOutcome } from './events.ts';
 
 /** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
@@ -41,7 +41,7 @@ export class SimFile {
     return sum;
   }
 
-  get hasGhosts(): boolean {
+  get hasDroppedData(): boolean {
     return this.#hasDroppedData;
   }
 
@@ -105,14 +105,14 @@ export class SimFile {
    * Fails a sync of all writes up to `sequence`. The kernel marks the pages clean whether or not
    * they were written, so no later sync writes them.
    */
-  drop(sequence: number, name: string, random: Random): WriteFate[] {
+  drop(sequence: number, name: string, random: Random): WriteOutcome[] {
     const fates = this.#take(sequence).map((append) => this.#tear(append, name, random));
     this.#hasDroppedData ||= fates.some(({ shape }) => shape !== 'whole');
     return fates;
   }
 
   /** Discards the cache and tears each unsynced write at random. */
-  powerFailure(name: string, random: Random): WriteFate[] {
+  powerFailure(name: string, random: Random): WriteOutcome[] {
     const fates = this.#take(Infinity).map((append) => this.#tear(append, name, random));
     this.#dropCache();
     return fates;
@@ -148,7 +148,7 @@ export class SimFile {
     if (this.#intact === at) this.#intact += bytes.length;
   }
 
-  #tear({ at, bytes }: Write, name: string, random: Random): WriteFate {
+  #tear({ at, bytes }: Write, name: string, random: Random): WriteOutcome {
     const shape = this.#tearAppend(at, bytes, random);
     if (shape === 'whole') this.#writeAt(at, bytes);
     return { name, bytes: bytes.length, shape };

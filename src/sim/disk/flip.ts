@@ -1,12 +1,12 @@
 import type { Random } from '../../lib/prng.ts';
 import {
   batchAt,
-  firstBatchOf,
+  parseSegmentName,
   readLog,
   type SegmentFile,
   WalDamage,
 } from '../../raft/driver/wal-segments.ts';
-import { positionOf } from '../../raft/driver/snapshot-format.ts';
+import { parseSnapshotName } from '../../raft/driver/snapshot-format.ts';
 import type { SimDisk } from './disk.ts';
 
 /** The location of a flipped bit. */
@@ -23,7 +23,9 @@ export interface FlippedBit {
  * @returns fewer than `count` flips if too few batches qualify or the log is already damaged
  */
 export function flipBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
-  const batches = random.shuffle(damageable(disk.settledFiles(isSegment) ?? [])).slice(0, count);
+  const batches = random
+    .shuffle(findDamageableBatches(disk.durableFiles(isSegment) ?? []))
+    .slice(0, count);
   return batches.map(({ file, at, end }) => {
     const offset = random.integer(at, end - 1);
     disk.flip(file.name, offset, 1 << random.integer(0, 7));
@@ -32,7 +34,7 @@ export function flipBits(disk: SimDisk, random: Random, count: number): readonly
 }
 
 export function isSegment(name: string): boolean {
-  return firstBatchOf(name) !== undefined;
+  return parseSegmentName(name) !== undefined;
 }
 
 /**
@@ -42,8 +44,8 @@ export function isSegment(name: string): boolean {
  * @returns false if there is no snapshot
  */
 export function flipSnapshotBit(disk: SimDisk, random: Random, which?: string): boolean {
-  const isMeant = (name: string): boolean => positionOf(name) !== undefined;
-  const snapshots = (disk.settledFiles(isMeant) ?? []).filter(
+  const isSnapshot = (name: string): boolean => parseSnapshotName(name) !== undefined;
+  const snapshots = (disk.durableFiles(isSnapshot) ?? []).filter(
     ({ name, bytes }) => bytes.length > 0 && (which === undefined || name === which),
   );
   if (snapshots.length === 0) return false;
@@ -52,7 +54,7 @@ export function flipSnapshotBit(disk: SimDisk, random: Random, which?: string): 
   return true;
 }
 
-function damageable(
+function findDamageableBatches(
   files: readonly SegmentFile[],
 ): { file: SegmentFile; at: number; end: number }[] {
   try {

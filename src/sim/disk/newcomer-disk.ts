@@ -1,5 +1,5 @@
 import { readLog, WalDamage } from '../../raft/driver/wal-segments.ts';
-import { beginsWithHead, WalContents } from '../../raft/driver/wal-records.ts';
+import { startsWithSegmentHead, WalContents } from '../../raft/driver/wal-records.ts';
 import type { SimDisk } from './disk.ts';
 import { isSegment } from './flip.ts';
 
@@ -8,11 +8,11 @@ import { isSegment } from './flip.ts';
  * brought it up to date. Returns false while unsynced directory changes make this uncertain.
  */
 export function isUpToDate(disk: SimDisk): boolean {
-  if (disk.isBorrowed) return false;
+  if (disk.isCopy) return false;
   try {
-    const { batches } = readLog(disk.settledFiles(isSegment) ?? []);
+    const { batches } = readLog(disk.durableFiles(isSegment) ?? []);
     const contents = new WalContents();
-    const head = batches.findIndex(({ payload }) => beginsWithHead(payload));
+    const head = batches.findIndex(({ payload }) => startsWithSegmentHead(payload));
     for (const { payload } of batches.slice(Math.max(0, head))) contents.replay(payload);
     return contents.last.index > 0 && !contents.isNewcomer;
   } catch (error) {

@@ -12,7 +12,7 @@ test.each([
   ['a cluster still elects a leader after messages with absurdly high terms (§5.1)', {}, true],
   [
     'a cluster whose nodes adopt absurdly high terms can no longer elect a leader',
-    { furthestTerm: () => Infinity },
+    { maxAcceptedTerm: () => Infinity },
     false,
   ],
 ])('%s', async (_, rules, isElected) => {

@@ -4,7 +4,7 @@ import { type Message, nodeId, type Term, term } from '../../raft/core/types.ts'
 import { NUMBER_MAX } from '../../raft/driver/peer-check.ts';
 import { encodePeerMessage } from '../../raft/driver/peer-message.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /**
  * Delivers one message with an impossibly high term, as from a bit flip or a broken peer. The
@@ -24,16 +24,16 @@ export function injectAbsurdTermFault(
   { victims }: AbsurdTermFault,
   random: Random,
 ): void {
-  const [victim] = victimsOf(cluster, victims, random);
+  const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((node) => node !== victim);
   if (victim === undefined || others.length === 0) return;
-  const message = random.pick(refusals(term(random.pick(TERMS))));
+  const message = random.pick(rejectionMessages(term(random.pick(TERMS))));
   const from = nodeId(random.pick(others));
   cluster.network.hasInvalidMessages = true;
   cluster.node(victim).receive(from, encodePeerMessage({ type: 'raft', message }));
 }
 
-function refusals(at: Term): readonly Message[] {
+function rejectionMessages(at: Term): readonly Message[] {
   const result = { success: false, prevIndex: LOG_START.index, hint: LOG_START } as const;
   return [
     { type: 'vote-response', term: at, preVote: false, granted: false },

@@ -7,23 +7,24 @@ import { smallCluster } from '../testing/small-cluster.ts';
 const fault = { type: 'copied-directory', victims: ['n2'] } as const;
 
 test("a node rejects a copy of another node's directory and starts again on its own directory", async () => {
-  const told: string[] = [];
+  const events: string[] = [];
   const { cluster, play, pass } = smallCluster({
     observers: [
       {
-        started: ({ node }, { entries }) => void told.push(`${node} started on ${entries.length}`),
-        stopped: ({ node }, { type }) => void told.push(`${node} ${type}`),
+        started: ({ node }, { entries }) =>
+          void events.push(`${node} started on ${entries.length}`),
+        stopped: ({ node }, { type }) => void events.push(`${node} ${type}`),
       },
     ],
   });
   await pass(2 * SECOND);
-  told.length = 0;
+  events.length = 0;
   const inForce = await play(() => injectFault(cluster, fault, makeRandom('copied')));
   await pass(SECOND);
-  expect(told).toEqual(['n2 power-failure', 'n2 refused']);
+  expect(events).toEqual(['n2 power-failure', 'n2 refused']);
   await play(async () => inForce[Symbol.asyncDispose]());
   await pass(SECOND);
-  expect(told.slice(2)).toEqual(['n2 started on 1']);
+  expect(events.slice(2)).toEqual(['n2 started on 1']);
 });
 
 test("a node that skips the ownership check starts with the other node's log", async () => {

@@ -1,6 +1,6 @@
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /**
  * Powers a node off and starts it on a copy of another node's directory, as after mounting the
@@ -18,12 +18,12 @@ export function injectCopiedDirectoryFault(
   { victims }: CopiedDirectoryFault,
   random: Random,
 ): AsyncDisposable {
-  const [victim] = victimsOf(cluster, victims, random);
+  const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((one) => one !== victim);
   if (victim === undefined || others.length === 0) return { [Symbol.asyncDispose]: async () => {} };
   const node = cluster.node(victim);
   node.stop({ type: 'power-failure' });
-  const giveBack = node.disk.borrow(cluster.node(random.pick(others)).disk);
+  const giveBack = node.disk.replaceWithCopy(cluster.node(random.pick(others)).disk);
   node.start();
   return {
     [Symbol.asyncDispose]: async () => {

@@ -2,7 +2,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { type CrashMoment, type PortCall, RECOVERY_CALLS } from '../node-ports.ts';
 import type { SimNode } from '../node.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /**
  * Crashes processes inside a port call, rather than between two events, and restarts them after the
@@ -27,7 +27,7 @@ export async function injectCrashFault(
   fault: CrashFault,
   random: Random,
 ): Promise<AsyncDisposable> {
-  const ends = victimsOf(cluster, fault.victims, random).map((victim) =>
+  const ends = chooseVictims(cluster, fault.victims, random).map((victim) =>
     crash(cluster, cluster.node(victim), fault, random.fork(victim)),
   );
   return {
@@ -46,10 +46,10 @@ function crash(
 ): () => void {
   const { minNs, maxNs } = cluster.profile.restartNs;
   let deathsLeft = 1 + again;
-  let takeBack: (() => void) | undefined;
+  let disarm: (() => void) | undefined;
   let start: (() => void) | undefined;
   const arm = (at: number): void => {
-    takeBack = node.crashAt({
+    disarm = node.crashAt({
       call,
       nth: at,
       moment,
@@ -67,7 +67,7 @@ function crash(
     node.start();
   }
   return () => {
-    takeBack?.();
+    disarm?.();
     start?.();
   };
 }

@@ -4,7 +4,7 @@ import type { SimCluster } from '../cluster.ts';
 import { flipBits, flipSnapshotBit } from '../disk/flip.ts';
 import type { SimNode } from '../node.ts';
 import type { RangeNs } from '../profile.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /** Makes disks misbehave until the fault ends. */
 export interface DiskFault {
@@ -48,8 +48,8 @@ export async function injectDiskFault(
   { victims, trouble }: DiskFault,
   random: Random,
 ): Promise<AsyncDisposable> {
-  const ends = victimsOf(cluster, victims, random).map((victim) =>
-    begin(cluster, cluster.node(victim), trouble, random.fork(victim)),
+  const ends = chooseVictims(cluster, victims, random).map((victim) =>
+    startDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
   );
   return {
     [Symbol.asyncDispose]: async () => {
@@ -59,7 +59,7 @@ export async function injectDiskFault(
 }
 
 /** Starts the fault on one node and returns a function that ends it. */
-function begin(
+function startDiskFault(
   cluster: SimCluster,
   node: SimNode,
   trouble: DiskTrouble,
@@ -76,7 +76,7 @@ function begin(
     case 'read-errors':
       return disk.readErrors(trouble.probability);
     case 'bit-flips':
-      flip(cluster, node, trouble.count, random);
+      flipWalBits(cluster, node, trouble.count, random);
       return () => {};
     case 'snapshot-flip':
       if (trouble.when !== 'read') {
@@ -89,7 +89,12 @@ function begin(
   }
 }
 
-function flip(cluster: SimCluster, { node, disk }: SimNode, count: number, random: Random): void {
+function flipWalBits(
+  cluster: SimCluster,
+  { node, disk }: SimNode,
+  count: number,
+  random: Random,
+): void {
   if (!cluster.mayDamage(node)) return;
   if (flipBits(disk, random, count).length > 0) cluster.damaged.add(node);
 }

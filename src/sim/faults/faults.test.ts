@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import { type Cluster, isCapableOf, type LinkTraffic } from '../../contracts/cluster.ts';
+import { type Cluster, hasCapability, type LinkTraffic } from '../../contracts/cluster.ts';
 import { type Link, nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
 import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
 import { defined, InvariantError } from '../../lib/assert.ts';
@@ -10,7 +10,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import type { SimObserver } from '../observer.ts';
 import { injectFault, type SimFault } from './faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
-import { mourner } from '../testing/mourner.ts';
+import { makeStopRecorder } from '../testing/stop-recorder.ts';
 import { smallCluster, type SmallCluster } from '../testing/small-cluster.ts';
 
 const random = makeRandom('faults');
@@ -38,7 +38,7 @@ const votersOf = ({ nodes, configuration }: SmallCluster['cluster']): readonly N
   nodes.filter((node) => configuration.voters.some((id) => String(id) === String(node)));
 
 /** Asserts that all voters follow one leader and accept writes. */
-async function isWell(small: SmallCluster): Promise<void> {
+async function expectHealthy(small: SmallCluster): Promise<void> {
   const { cluster } = small;
   await small.pass(3 * SECOND);
   const voters = votersOf(cluster);
@@ -51,11 +51,11 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
   const { cluster: simulated } = smallCluster({ seed: 'capabilities', size: 5 });
   const capable: Cluster = simulated;
   const all = [...nemeses.values()]
-    .filter(({ requires }) => isCapableOf(capable, requires))
+    .filter(({ requires }) => hasCapability(capable, requires))
     .flatMap((nemesis) => nemesis.shapes.map((shape) => ({ nemesis, shape })));
 
   /** The context for checking the evidence of one fault. */
-  interface Seen {
+  interface FaultObservation {
     readonly small: SmallCluster;
     readonly links: readonly Link[];
     readonly victims: readonly string[];
@@ -77,7 +77,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
   }
 
   /** The check for each kind of evidence, run just before the heal. */
-  const shows: Readonly<Record<string, (seen: Seen) => Promise<void>>> = {
+  const evidenceChecks: Readonly<Record<string, (seen: FaultObservation) => Promise<void>>> = {
     async election({ small, victims, termBefore }) {
       const leader = defined(small.cluster.leader, 'there is a leader');
       expect(victims).not.toContain(leader);
@@ -89,7 +89,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
       expect(sum(now, 'heldBytes')).toBeGreaterThan(sum(trafficBefore, 'heldBytes'));
     },
     async 'cut-off-side'(seen) {
-      await shows['links-cut']?.(seen);
+      await evidenceChecks['links-cut']?.(seen);
       for (const victim of seen.victims) {
         expect(await put(seen.small, victim, 2)).not.toMatchObject({ type: 'ok' });
       }
@@ -141,7 +141,11 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
     },
   };
 
-  async function look(small: SmallCluster, nemesis: Nemesis, shape: NemesisShape): Promise<void> {
+  async function checkShape(
+    small: SmallCluster,
+    nemesis: Nemesis,
+    shape: NemesisShape,
+  ): Promise<void> {
     const { cluster } = small;
     const leader = defined(
       cluster.nodes.find((node) => String(node) === cluster.leader),
@@ -157,14 +161,21 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
       nemesis.inject(cluster, resolved, shape.shape, small.sim),
     );
     const trafficBefore = await trafficOf(small, links);
-    const seen: Seen = { small, links, ...resolved, trafficBefore, termBefore };
+    const seen: FaultObservation = { small, links, ...resolved, trafficBefore, termBefore };
     await small.pass(2 * SECOND);
-    for (const { name: owed } of shape.evidence) {
-      await defined(shows[owed], () => `${owed} has a check in this test`)(seen);
+    for (const { name: evidenceName } of shape.evidence) {
+      await defined(
+        evidenceChecks[evidenceName],
+        () => `${evidenceName} has a check in this test`,
+      )(seen);
     }
     await small.play(async () => inForce[Symbol.asyncDispose]());
     await small.pass(2 * SECOND);
-    const incarnation = shape.evidence.some(({ name: owed }) => owed === 'new-process') ? 2 : 1;
+    const incarnation = shape.evidence.some(
+      ({ name: evidenceName }) => evidenceName === 'new-process',
+    )
+      ? 2
+      : 1;
     for (const victim of resolved.victims) expect(cluster.processes.pid(victim)).toBe(incarnation);
     const healed = await trafficOf(small, links);
     await small.pass(2 * SECOND);
@@ -173,7 +184,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
     expect(sum(later, 'resets')).toBe(sum(healed, 'resets'));
     await small.play(() => nemesis.healAll(cluster));
     expect(votersOf(cluster)).toEqual(cluster.membership.first);
-    await isWell(small);
+    await expectHealthy(small);
   }
 
   test.for(all)(
@@ -182,7 +193,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
       const spares = nemesis.requires === 'membership' ? 2 : 0;
       const small = smallCluster({ seed: `${nemesis.kind}:${shape.shape}`, size: 5, spares });
       await small.pass(SECOND);
-      await look(small, nemesis, shape);
+      await checkShape(small, nemesis, shape);
     },
   );
 });
@@ -241,25 +252,26 @@ test.for(FAULTS.map((fault) => ({ fault, text: JSON.stringify(fault) })))(
       await put(small, `n${1 + (value % 5)}`, value);
     }
     await small.play(async () => inForce[Symbol.asyncDispose]());
-    await isWell(small);
+    await expectHealthy(small);
   },
 );
 
 test('the same seed produces the same events with all faults active at once', async () => {
   const run = async (seed: string): Promise<readonly string[]> => {
-    const told: string[] = [];
-    const tell =
+    const events: string[] = [];
+    const record =
       (what: string) =>
       (...args: readonly unknown[]): void =>
-        void told.push(`${what} ${JSON.stringify(args)}`);
+        void events.push(`${what} ${JSON.stringify(args)}`);
     const observer: SimObserver = {
-      started: tell('started'),
-      stopped: ({ node, number }, { type }) => void told.push(`stopped ${node}/${number} ${type}`),
-      stepped: tell('stepped'),
-      synced: tell('synced'),
-      applied: tell('applied'),
-      answered: tell('answered'),
-      happened: tell('happened'),
+      started: record('started'),
+      stopped: ({ node, number }, { type }) =>
+        void events.push(`stopped ${node}/${number} ${type}`),
+      stepped: record('stepped'),
+      synced: record('synced'),
+      applied: record('applied'),
+      answered: record('answered'),
+      happened: record('happened'),
     };
     const small = smallCluster({
       seed,
@@ -277,7 +289,7 @@ test('the same seed produces the same events with all faults active at once', as
       for (const one of inForce) await one[Symbol.asyncDispose]();
     });
     await small.pass(10 * SECOND);
-    return told;
+    return events;
   };
   const [first, second] = [await run('same'), await run('same')];
   expect(second).toEqual(first);
@@ -288,9 +300,9 @@ test('the same seed produces the same events with all faults active at once', as
 test('under random fault mixes, dead incarnations emit no events and no node fails an assertion', async () => {
   let deaths = 0;
   for (let seed = 1; seed <= 15; seed++) {
-    const mourning = mourner();
+    const stopRecorder = makeStopRecorder();
     const size = 1 + (seed % 5);
-    const small = smallCluster({ seed: `mix ${seed}`, size, observers: [mourning] });
+    const small = smallCluster({ seed: `mix ${seed}`, size, observers: [stopRecorder] });
     const own = makeRandom(`mix ${seed}`);
     await small.pass(SECOND);
     for (let step = 0; step < 12; step++) {
@@ -307,14 +319,14 @@ test('under random fault mixes, dead incarnations emit no events and no node fai
         for (const one of inForce) await one[Symbol.asyncDispose]();
       });
     }
-    deaths += mourning.stops.length;
-    expect(mourning.ghosts, `seed ${seed}`).toEqual([]);
-    const bugs = mourning.stops.filter(
+    deaths += stopRecorder.stops.length;
+    expect(stopRecorder.strayEvents, `seed ${seed}`).toEqual([]);
+    const bugs = stopRecorder.stops.filter(
       ({ stop }) => stop.type === 'failed' && stop.error instanceof InvariantError,
     );
     expect(bugs, `seed ${seed}`).toEqual([]);
     small.cluster.startAll();
-    await isWell(small);
+    await expectHealthy(small);
   }
   expect(deaths).toBeGreaterThan(50);
 });
@@ -383,10 +395,10 @@ test("node clocks drift apart within the profile's driftPpmMax", async () => {
 });
 
 test('a crash fault kills the specified number of incarnations, and the next one survives', async () => {
-  const lives: number[] = [];
+  const incarnations: number[] = [];
   const small = smallCluster({
     seed: 'lives',
-    observers: [{ stopped: ({ number }) => void lives.push(number) }],
+    observers: [{ stopped: ({ number }) => void incarnations.push(number) }],
   });
   await small.pass(SECOND);
   const fault: SimFault = {
@@ -400,17 +412,17 @@ test('a crash fault kills the specified number of incarnations, and the next one
   };
   await small.play(() => injectFault(small.cluster, fault, random));
   await small.pass(20 * SECOND);
-  expect(lives).toEqual([1, 2, 3, 4]);
+  expect(incarnations).toEqual([1, 2, 3, 4]);
   expect(small.cluster.node('n2')).toMatchObject({ pid: 5, isServing: true });
 });
 
 test.for([{ call: 'Disk.list' }, { call: 'Disk.read' }, { call: 'Disk.rename' }] as const)(
   'a crash fault at the recovery-only call $call restarts the node to reach that call',
   async ({ call }) => {
-    const lives: number[] = [];
+    const incarnations: number[] = [];
     const small = smallCluster({
       seed: 'recovery',
-      observers: [{ stopped: ({ number }) => void lives.push(number) }],
+      observers: [{ stopped: ({ number }) => void incarnations.push(number) }],
     });
     await small.pass(SECOND);
     const crash: SimFault = {
@@ -423,7 +435,7 @@ test.for([{ call: 'Disk.list' }, { call: 'Disk.read' }, { call: 'Disk.rename' }]
       again: 1,
     };
     await during(small, crash, 5 * SECOND);
-    expect(lives, 'one kill and two crashes during recovery').toEqual([1, 2, 3]);
+    expect(incarnations, 'one kill and two crashes during recovery').toEqual([1, 2, 3]);
     expect(small.count('crashed-at-port')).toBe(2);
     expect(small.cluster.node('n2')).toMatchObject({ pid: 4, isServing: true });
   },

@@ -11,7 +11,7 @@ import { injectMembershipFault, type MembershipFault } from './membership.ts';
 import { injectNetworkFault, type NetworkFault } from './network.ts';
 import { injectTransferFault, type TransferFault } from './transfer.ts';
 import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 import {
   injectSnapshotSenderFault,
   injectYoungLeaderFault,
@@ -22,7 +22,7 @@ import {
 } from './young-leader.ts';
 
 export type { CrashFault } from './crash.ts';
-export type { MembershipAim, MembershipFault } from './membership.ts';
+export type { MembershipGoal, MembershipFault } from './membership.ts';
 export type { MuteLeaderFault } from './mute-leader.ts';
 export type { LinkChoice } from './network.ts';
 export type { Victims } from './victims.ts';
@@ -106,10 +106,10 @@ export async function injectFault(
       return injectMuteLeaderFault(cluster, fault, random);
     case 'absurd-term':
       injectAbsurdTermFault(cluster, fault, random);
-      return ending([]);
+      return toDisposable([]);
     case 'transfer':
       injectTransferFault(cluster, fault, random);
-      return ending([]);
+      return toDisposable([]);
     default:
       return assertNever(fault);
   }
@@ -120,13 +120,13 @@ function injectClockFault(
   { victims, change }: ClockFault,
   random: Random,
 ): AsyncDisposable {
-  const nodes = victimsOf(cluster, victims, random).map((victim) => cluster.node(victim));
+  const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   switch (change.type) {
     case 'drift':
-      return ending(nodes.map((node) => node.driftClock(change.partsPerMillion)));
+      return toDisposable(nodes.map((node) => node.driftClock(change.partsPerMillion)));
     case 'jump':
       for (const node of nodes) node.jumpClock(change.aheadNs);
-      return ending([]);
+      return toDisposable([]);
     default:
       return assertNever(change);
   }
@@ -137,12 +137,12 @@ function injectPowerFault(
   { victims }: PowerFault,
   random: Random,
 ): AsyncDisposable {
-  const nodes = victimsOf(cluster, victims, random).map((victim) => cluster.node(victim));
+  const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   for (const node of nodes) node.stop({ type: 'power-failure' });
-  return ending(nodes.map((node) => () => node.start()));
+  return toDisposable(nodes.map((node) => () => node.start()));
 }
 
-function ending(ends: readonly (() => void)[]): AsyncDisposable {
+function toDisposable(ends: readonly (() => void)[]): AsyncDisposable {
   return {
     [Symbol.asyncDispose]: async () => {
       for (const end of ends) end();

@@ -18,9 +18,9 @@ export class Forger {
   value(random: Random, bytesMin: number = 0): string {
     const batch = random.pick(this.#batches);
     const filler = 'x'.repeat(random.integer(0, 400));
-    const piece = `${filler}${batch}`;
+    const chunk = `${filler}${batch}`;
     const count = random.integer(1, 6);
-    return piece.repeat(Math.max(count, Math.ceil(bytesMin / piece.length)));
+    return chunk.repeat(Math.max(count, Math.ceil(bytesMin / chunk.length)));
   }
 }
 

@@ -9,12 +9,12 @@ const fault: SimFault = { type: 'lost-directory', victims: 'all' };
 const random = makeRandom('lost');
 
 test('a second node cannot lose its directory until the first has caught up', async () => {
-  const lives: string[] = [];
+  const starts: string[] = [];
   const small = smallCluster({
     observers: [
       {
         started: ({ node, number }, { entries }) =>
-          lives.push(`${node} ${number} ${entries.length}`),
+          starts.push(`${node} ${number} ${entries.length}`),
       },
     ],
   });
@@ -22,11 +22,11 @@ test('a second node cannot lose its directory until the first has caught up', as
   await play(async () => (await injectFault(cluster, fault, random))[Symbol.asyncDispose]());
   expect(count('directory-lost'), 'no node has data yet').toBe(0);
   await pass(2 * SECOND);
-  lives.length = 0;
+  starts.length = 0;
   const first = await play(() => injectFault(cluster, fault, random));
   const second = await play(() => injectFault(cluster, fault, random));
   expect(count('directory-lost')).toBe(1);
-  expect(cluster.unfit).toEqual([nodeId('n1')]);
+  expect(cluster.impairedNodes).toEqual([nodeId('n1')]);
   expect(cluster.mayDamage(nodeId('n2')), 'two impaired nodes of three leave no quorum').toBe(
     false,
   );
@@ -35,8 +35,8 @@ test('a second node cannot lose its directory until the first has caught up', as
     await first[Symbol.asyncDispose]();
   });
   await pass(2 * SECOND);
-  expect(lives).toEqual(['n1 2 0']);
-  expect(cluster.unfit).toEqual([]);
+  expect(starts).toEqual(['n1 2 0']);
+  expect(cluster.impairedNodes).toEqual([]);
   await play(() => injectFault(cluster, fault, random));
   expect(count('directory-lost')).toBe(2);
 });

@@ -1,7 +1,7 @@
 import type { Random } from '../../lib/prng.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /**
  * Stops a node and restarts it with an empty directory when the fault ends, as after a disk
@@ -17,11 +17,13 @@ export function injectLostDirectoryFault(
   { victims }: LostDirectoryFault,
   random: Random,
 ): AsyncDisposable {
-  const victim = victimsOf(cluster, victims, random).find((one) => cluster.mayForget(nodeId(one)));
+  const victim = chooseVictims(cluster, victims, random).find((one) =>
+    cluster.mayErase(nodeId(one)),
+  );
   const node = victim === undefined ? undefined : cluster.node(victim);
   if (node !== undefined) {
     node.stop({ type: 'killed' });
-    cluster.forget(node.node);
+    cluster.eraseDirectory(node.node);
   }
   return { [Symbol.asyncDispose]: async () => node?.start() };
 }

@@ -4,8 +4,8 @@ import { makeRandom } from '../../lib/prng.ts';
 import { isJoint, isSameSet } from '../../raft/core/configuration.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { makeCoverage } from '../coverage/coverage.ts';
-import { injectFault, type MembershipAim, type MembershipFault } from './faults.ts';
-import { proveLiveness } from '../liveness/liveness.ts';
+import { injectFault, type MembershipGoal, type MembershipFault } from './faults.ts';
+import { checkLiveness } from '../liveness/liveness.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
@@ -29,7 +29,7 @@ test('a spare node knows no leader and rejects requests', async () => {
   expect(read).toEqual({ type: 'fail', error: 'no leader is known here' });
 });
 
-test.each<[string, MembershipAim, number]>([
+test.each<[string, MembershipGoal, number]>([
   ['added', { type: 'add', count: 2 }, 5],
   ['removed, starting with the leader', { type: 'remove', count: 1, of: 'leader' }, 2],
   ['removed down to one', { type: 'remove', count: 9, of: 'any' }, 1],
@@ -52,27 +52,27 @@ test.each<[string, MembershipAim, number]>([
   expect(coverage.counts()['leader-removed-itself']).toBeGreaterThanOrEqual(leaves);
   const joined = configuration.voters.filter((node) => ['n4', 'n5', 'n6'].includes(node)).length;
   expect(joined).toBeGreaterThanOrEqual(aim.type === 'replace' ? Math.min(3, aim.count) : 0);
-  expect(await play(() => proveLiveness(sim, cluster))).toBeDefined();
+  expect(await play(() => checkLiveness(sim, cluster))).toBeDefined();
   expect(coverage.counts()).toMatchObject({ 'joint-committed': 1, 'configuration-rolled-back': 0 });
 });
 
 test('a cluster that was shrunk grows back when the membership fault is undone', async () => {
   const { sim, cluster, pass, play, voters, inject } = await threeAndThree('back');
   const before = voters();
-  const aim: MembershipAim = { type: 'remove', count: 2, of: 'any' };
+  const aim: MembershipGoal = { type: 'remove', count: 2, of: 'any' };
   const fault = await play(() => inject({ type: 'membership', aim, isUndone: true }));
   await pass(20 * SECOND);
   expect(cluster.configuration.voters.length).toBe(1);
   await play(async () => fault[Symbol.asyncDispose]());
   await pass(20 * SECOND);
   expect(voters()).toBe(before);
-  expect(await play(() => proveLiveness(sim, cluster))).toBeDefined();
+  expect(await play(() => checkLiveness(sim, cluster))).toBeDefined();
 });
 
 test('adding an unreachable member is aborted and leaves the voters unchanged', async () => {
   const { cluster, pass, play, voters, inject, coverage } = await threeAndThree('gone');
   for (const node of ['n4', 'n5', 'n6']) cluster.node(node).stop({ type: 'killed' });
-  const aim: MembershipAim = { type: 'add', count: 1 };
+  const aim: MembershipGoal = { type: 'add', count: 1 };
   const fault = await play(() => inject({ type: 'membership', aim, isUndone: false }));
   await pass(SECOND);
   expect(cluster.configuration.learners.length).toBe(1);
@@ -85,7 +85,7 @@ test('adding an unreachable member is aborted and leaves the voters unchanged', 
 
 test('a restarted node takes its configuration from its disk, not from its initial settings', async () => {
   const { cluster, pass, play, inject } = await threeAndThree('restart');
-  const aim: MembershipAim = { type: 'set', voters: ['n1', 'n4', 'n5'] };
+  const aim: MembershipGoal = { type: 'set', voters: ['n1', 'n4', 'n5'] };
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
   await pass(20 * SECOND);
   for (const node of ['n2', 'n4']) {
@@ -112,7 +112,7 @@ test('a membership change never gives damaged disks a majority, and no disk is d
   await pass(5 * SECOND);
   expect(voters()).toBe('n1 n2 n3');
   cluster.damaged.clear();
-  const aim: MembershipAim = { type: 'set', voters: ['n2', 'n3', 'n4'] };
+  const aim: MembershipGoal = { type: 'set', voters: ['n2', 'n3', 'n4'] };
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
   expect(cluster.mayDamage(nodeId('n3'))).toBe(false);
 });

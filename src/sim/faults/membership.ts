@@ -6,14 +6,14 @@ import { nodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /** Which voters a change removes: the leader first, only followers, or any. */
-export type Leavers = 'leader' | 'follower' | 'any';
+export type RemovalTarget = 'leader' | 'follower' | 'any';
 
 /** A membership change relative to the current voters. The available nodes cap the counts. */
-export type MembershipAim =
+export type MembershipGoal =
   | { readonly type: 'add'; readonly count: number }
-  | { readonly type: 'remove'; readonly count: number; readonly of: Leavers }
+  | { readonly type: 'remove'; readonly count: number; readonly of: RemovalTarget }
   /** Adds as many voters as it removes. */
-  | { readonly type: 'replace'; readonly count: number; readonly of: Leavers }
+  | { readonly type: 'replace'; readonly count: number; readonly of: RemovalTarget }
   /** Sets the voters regardless of the current ones. */
   | { readonly type: 'set'; readonly voters: readonly string[] };
 
@@ -23,7 +23,7 @@ export type MembershipAim =
  */
 export interface MembershipFault {
   readonly type: 'membership';
-  readonly aim: MembershipAim;
+  readonly aim: MembershipGoal;
   /** Whether the previous voters are requested again when the fault ends. */
   readonly isUndone: boolean;
 }
@@ -39,14 +39,14 @@ export function injectMembershipFault(
   random: Random,
 ): AsyncDisposable {
   const before = votersOf(cluster);
-  const voters = aimed(cluster, aim, random.fork('aim'));
+  const voters = chooseVoters(cluster, aim, random.fork('aim'));
   let isOver = false;
-  if (voters !== undefined) void ask(cluster, voters, random.fork('ask'), () => isOver);
+  if (voters !== undefined) void requestChange(cluster, voters, random.fork('ask'), () => isOver);
   return {
     [Symbol.asyncDispose]: async () => {
       isOver = true;
-      const isBack = isUndone && voters !== undefined && isBearable(cluster, before);
-      if (isBack) void ask(cluster, before, random.fork('undo'), () => false);
+      const isBack = isUndone && voters !== undefined && hasHealthyMajority(cluster, before);
+      if (isBack) void requestChange(cluster, before, random.fork('undo'), () => false);
     },
   };
 }
@@ -56,15 +56,15 @@ function votersOf({ nodes, configuration }: SimCluster): readonly Name[] {
 }
 
 /** Returns whether damaged disks would be a minority of `voters`, as Raft requires. */
-export function isBearable({ damaged }: SimCluster, voters: readonly Name[]): boolean {
+export function hasHealthyMajority({ damaged }: SimCluster, voters: readonly Name[]): boolean {
   const lost = voters.filter((voter) => damaged.has(nodeId(voter))).length;
   return voters.length > 0 && 2 * lost < voters.length;
 }
 
 /** Returns the new voters, or undefined if they are unchanged or mostly damaged. */
-function aimed(
+function chooseVoters(
   cluster: SimCluster,
-  aim: MembershipAim,
+  aim: MembershipGoal,
   random: Random,
 ): readonly Name[] | undefined {
   const { nodes, damaged } = cluster;
@@ -77,11 +77,14 @@ function aimed(
       case 'add':
         return [...current, ...others.slice(0, aim.count)];
       case 'remove': {
-        const leaving = leaversOf(cluster, current, aim, random).slice(0, current.length - 1);
+        const leaving = pickLeavingVoters(cluster, current, aim, random).slice(
+          0,
+          current.length - 1,
+        );
         return current.filter((node) => !leaving.includes(node));
       }
       case 'replace': {
-        const leaving = leaversOf(cluster, current, aim, random).slice(0, others.length);
+        const leaving = pickLeavingVoters(cluster, current, aim, random).slice(0, others.length);
         const joining = others.slice(0, leaving.length);
         return [...current.filter((node) => !leaving.includes(node)), ...joining];
       }
@@ -94,13 +97,13 @@ function aimed(
   const wished = target();
   const voters = nodes.filter((node) => wished.includes(node));
   const isSame = voters.length === current.length && voters.every((one) => current.includes(one));
-  return isSame || !isBearable(cluster, voters) ? undefined : voters;
+  return isSame || !hasHealthyMajority(cluster, voters) ? undefined : voters;
 }
 
-function leaversOf(
+function pickLeavingVoters(
   { leader }: SimCluster,
   current: readonly Name[],
-  { count, of }: { readonly count: number; readonly of: Leavers },
+  { count, of }: { readonly count: number; readonly of: RemovalTarget },
   random: Random,
 ): readonly Name[] {
   const shuffled = random.shuffle(current);
@@ -118,7 +121,7 @@ function leaversOf(
   }
 }
 
-async function ask(
+async function requestChange(
   cluster: SimCluster,
   voters: readonly Name[],
   random: Random,

@@ -56,8 +56,8 @@ test('muting a leader during a membership change causes a new election', async (
   expect(cluster.leader, 'the leader is not muted before it starts a change').toBe(old);
   const gone = cluster.nodes.find((node) => String(node) !== old);
   const voters = cluster.nodes.filter((node) => node !== gone);
-  const asked = { deadlineNs: SECOND, random: sim.random('ask') };
-  await play(() => cluster.changeMembers(name(old), voters, asked));
+  const request = { deadlineNs: SECOND, random: sim.random('ask') };
+  await play(() => cluster.changeMembers(name(old), voters, request));
   await pass(5 * SECOND);
   expect(cluster.leader).toBeDefined();
   expect(cluster.leader).not.toBe(old);

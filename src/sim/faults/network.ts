@@ -2,8 +2,8 @@ import type { Link } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import type { MessageTrouble } from '../network/link-trouble.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import type { MessageFault } from '../network/message-faults.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /** Disturbs links until the fault ends. */
 export interface NetworkFault {
@@ -22,7 +22,7 @@ export type LinkChoice =
 /** The ways in which a link can be disturbed. */
 export type LinkTrouble =
   /** Messages are randomly lost, duplicated or delayed. */
-  | ({ readonly type: 'messages' } & MessageTrouble)
+  | ({ readonly type: 'messages' } & MessageFault)
   /** The link is cut, and messages in flight are held. */
   | { readonly type: 'cut' }
   /** Messages are delayed by `delayNs` ± `jitterNs`. The jitter is at most the delay. */
@@ -35,7 +35,7 @@ export async function injectNetworkFault(
   { links: choice, trouble }: NetworkFault,
   random: Random,
 ): Promise<AsyncDisposable> {
-  const links = linksOf(cluster, choice, random);
+  const links = selectLinks(cluster, choice, random);
   switch (trouble.type) {
     case 'cut':
       return cluster.links.cut(links);
@@ -59,7 +59,7 @@ export async function injectNetworkFault(
 }
 
 /** Returns the selected links in node order. */
-function linksOf(cluster: SimCluster, choice: LinkChoice, random: Random): readonly Link[] {
+function selectLinks(cluster: SimCluster, choice: LinkChoice, random: Random): readonly Link[] {
   const { nodes } = cluster;
   const all = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => ({ from, to })),
@@ -68,7 +68,7 @@ function linksOf(cluster: SimCluster, choice: LinkChoice, random: Random): reado
     const chosen = random.shuffle(all).slice(0, choice.count);
     return all.filter((link) => chosen.includes(link));
   }
-  const victims = victimsOf(cluster, choice.of, random);
+  const victims = chooseVictims(cluster, choice.of, random);
   const { direction } = choice;
   return all.filter(
     ({ from, to }) =>

@@ -1,7 +1,7 @@
 import { nodeId } from '../../raft/core/types.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type Victims, victimsOf } from './victims.ts';
+import { type Victims, chooseVictims } from './victims.ts';
 
 /** Sends a leadership transfer request to a random node (thesis §3.10). */
 export interface TransferFault {
@@ -15,7 +15,7 @@ export function injectTransferFault(
   { to }: TransferFault,
   random: Random,
 ): void {
-  const [target] = to === undefined ? [] : victimsOf(cluster, to, random);
+  const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
   const request = {
     type: 'transfer',
     to: target === undefined ? undefined : nodeId(target),

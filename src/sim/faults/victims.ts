@@ -12,9 +12,13 @@ export type Victims =
   'one' | 'leader' | 'follower' | 'minority' | 'majority' | 'all' | readonly string[];
 
 /** Returns at least one victim, in node order. */
-export function victimsOf(cluster: SimCluster, victims: Victims, random: Random): readonly Name[] {
+export function chooseVictims(
+  cluster: SimCluster,
+  victims: Victims,
+  random: Random,
+): readonly Name[] {
   const { nodes } = cluster;
-  const chosen = chosenOf(cluster, victims, random);
+  const chosen = drawVictims(cluster, victims, random);
   for (const node of chosen)
     assert(
       nodes.some((one) => one === node),
@@ -23,7 +27,7 @@ export function victimsOf(cluster: SimCluster, victims: Victims, random: Random)
   return nodes.filter((node) => chosen.includes(node));
 }
 
-function chosenOf(cluster: SimCluster, victims: Victims, random: Random): readonly string[] {
+function drawVictims(cluster: SimCluster, victims: Victims, random: Random): readonly string[] {
   const { nodes } = cluster;
   const leader = nodes.find((node) => String(node) === cluster.leader);
   const some = (count: number): readonly Name[] => random.shuffle(nodes).slice(0, count);

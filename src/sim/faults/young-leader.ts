@@ -6,7 +6,7 @@ import type { CrashMoment, PortCall } from '../node-ports.ts';
 import type { RangeNs } from '../profile.ts';
 
 /** The crash that follows a trigger event. */
-interface Death {
+interface TriggeredCrash {
   readonly how: 'kill' | 'power-failure';
   readonly call: PortCall | 'any';
   /** The crash happens at a random one of the next `nthMax` matching calls. */
@@ -19,7 +19,7 @@ interface Death {
  * profile's `restartNs`. The next leader must not treat its first entries as committed (Raft
  * §5.4.2, Figure 8). A crash at a random time would miss this window of microseconds.
  */
-export interface YoungLeaderFault extends Death {
+export interface YoungLeaderFault extends TriggeredCrash {
   readonly type: 'young-leader';
 }
 
@@ -28,7 +28,7 @@ export interface YoungLeaderFault extends Death {
  * of the same term may request its vote (Raft §5.2, Figure 2: `votedFor` is durable before the
  * response).
  */
-export interface YoungVoterFault extends Death {
+export interface YoungVoterFault extends TriggeredCrash {
   readonly type: 'young-voter';
 }
 
@@ -36,7 +36,7 @@ export interface YoungVoterFault extends Death {
  * Crashes each node that sends a snapshot, so that the next leader continues from its own file
  * (Raft §7). Snapshot transfers are too rare for random crashes to hit.
  */
-export interface SnapshotSenderFault extends Death {
+export interface SnapshotSenderFault extends TriggeredCrash {
   readonly type: 'snapshot-sender';
 }
 
@@ -46,7 +46,7 @@ export function injectYoungLeaderFault(
   fault: YoungLeaderFault,
   random: Random,
 ): AsyncDisposable {
-  return dieAfter((listener) => cluster.onElected(listener), {
+  return crashOnTrigger((listener) => cluster.onElected(listener), {
     cluster,
     fault,
     random,
@@ -60,7 +60,7 @@ export function injectYoungVoterFault(
   fault: YoungVoterFault,
   random: Random,
 ): AsyncDisposable {
-  return dieAfter((listener) => cluster.onVoted(listener), {
+  return crashOnTrigger((listener) => cluster.onVoted(listener), {
     cluster,
     fault,
     random,
@@ -77,7 +77,7 @@ export function injectSnapshotSenderFault(
   fault: SnapshotSenderFault,
   random: Random,
 ): AsyncDisposable {
-  return dieAfter((listener) => cluster.onSnapshotRead(listener), {
+  return crashOnTrigger((listener) => cluster.onSnapshotRead(listener), {
     cluster,
     fault,
     random,
@@ -85,7 +85,7 @@ export function injectSnapshotSenderFault(
   });
 }
 
-function dieAfter(
+function crashOnTrigger(
   listen: (listener: (node: NodeId) => void) => () => void,
   {
     cluster,
@@ -94,7 +94,7 @@ function dieAfter(
     restartNs: { minNs, maxNs },
   }: {
     readonly cluster: SimCluster;
-    readonly fault: Death;
+    readonly fault: TriggeredCrash;
     readonly random: Random;
     readonly restartNs: RangeNs;
   },
@@ -102,14 +102,14 @@ function dieAfter(
   const ends: (() => void)[] = [];
   const stopListening = listen((id) => {
     const node = cluster.node(id);
-    const takeBack = node.crashAt({
+    const disarm = node.crashAt({
       call,
       nth: random.integer(1, nthMax),
       moment,
       how,
       onCrash: () => ends.push(node.startAfter(random.integer(minNs, maxNs))),
     });
-    ends.push(takeBack);
+    ends.push(disarm);
   });
   return {
     [Symbol.asyncDispose]: async () => {

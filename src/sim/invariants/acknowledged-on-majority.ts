@@ -5,10 +5,10 @@ import {
   isJoint,
 } from '../../raft/core/configuration.ts';
 import type { LogPosition, NodeId } from '../../raft/core/types.ts';
-import type { Committed } from './committed.ts';
-import { named } from './log-view.ts';
+import type { CommittedEntries } from './committed.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * Checks that an entry is on a majority of disks (of both halves of a joint configuration, §6) when
@@ -18,9 +18,9 @@ import type { Report } from './report.ts';
  * vote again.
  */
 export function makeAcknowledgedOnMajority(
-  report: Report,
+  report: ReportViolation,
   views: readonly NodeView[],
-  committed: Committed,
+  committed: CommittedEntries,
   first: Configuration,
 ): {
   /**
@@ -47,9 +47,9 @@ export function makeAcknowledgedOnMajority(
   const byNode = new Map(views.map((view) => [view.node, view]));
   const holdsAt = (node: NodeId, position: LogPosition): boolean =>
     byNode.get(node)?.holds(position) === true;
-  const isKept = (position: LogPosition, by: Configuration = basis): boolean =>
+  const isOnMajority = (position: LogPosition, by: Configuration = basis): boolean =>
     hasQuorum(by, (voter) => holdsAt(voter, position));
-  const where = (position: LogPosition, by: Configuration = basis): string => {
+  const describeHolders = (position: LogPosition, by: Configuration = basis): string => {
     const holders = allVoters(by).filter((voter) => holdsAt(voter, position));
     const names =
       holders.length === 0 ? 'on no disk' : `only on the disks of ${holders.join(', ')}`;
@@ -63,52 +63,52 @@ export function makeAcknowledgedOnMajority(
         basisIndex = commitIndex;
       }
       const entry = log.at(commitIndex);
-      if (entry === undefined || isKept(entry, configuration)) return;
-      const sentence =
-        `${node} committed ${named(entry)} as leader of term ${term}, ` +
-        `but it is ${where(entry, configuration)}`;
-      report('acknowledged-on-majority-of-disks', [node], sentence);
+      if (entry === undefined || isOnMajority(entry, configuration)) return;
+      const explanation =
+        `${node} committed ${formatPosition(entry)} as leader of term ${term}, ` +
+        `but it is ${describeHolders(entry, configuration)}`;
+      report('acknowledged-on-majority-of-disks', [node], explanation);
     },
     acknowledged(node, index) {
       if (index <= acknowledgedIndex) return;
       acknowledgedIndex = index;
       const entry = committed.at(index);
-      if (entry !== undefined && isKept(entry)) return;
-      const sentence =
+      if (entry !== undefined && isOnMajority(entry)) return;
+      const explanation =
         entry === undefined
           ? `${node} acknowledged index ${index} to a client, but no node has committed it`
-          : `${node} acknowledged ${named(entry)} to a client, but it is ${where(entry)}`;
-      report('acknowledged-on-majority-of-disks', [node], sentence);
+          : `${node} acknowledged ${formatPosition(entry)} to a client, but it is ${describeHolders(entry)}`;
+      report('acknowledged-on-majority-of-disks', [node], explanation);
     },
     replaced({ node }, from) {
       // A disk that holds the newest acknowledged entry also holds the earlier ones.
       const newest = committed.at(acknowledgedIndex);
-      if (from > acknowledgedIndex || newest === undefined || isKept(newest)) return;
-      const lost = firstLost(committed, from, isKept) ?? newest;
-      const sentence =
-        `${node} replaced its log from index ${from}, and the acknowledged ${named(lost)} is ` +
-        `now ${where(lost)}`;
-      report('acknowledged-on-majority-of-disks', [node], sentence);
+      if (from > acknowledgedIndex || newest === undefined || isOnMajority(newest)) return;
+      const lost = firstLost(committed, from, isOnMajority) ?? newest;
+      const explanation =
+        `${node} replaced its log from index ${from}, and the acknowledged ${formatPosition(lost)} is ` +
+        `now ${describeHolders(lost)}`;
+      report('acknowledged-on-majority-of-disks', [node], explanation);
     },
     votesAgain({ node }) {
       const newest = committed.at(acknowledgedIndex);
-      if (newest === undefined || isKept(newest)) return;
-      const sentence =
-        `${node} lost its directory and votes again, but the acknowledged ${named(newest)} is ` +
-        `${where(newest)}`;
-      report('acknowledged-on-majority-of-disks', [node], sentence);
+      if (newest === undefined || isOnMajority(newest)) return;
+      const explanation =
+        `${node} lost its directory and votes again, but the acknowledged ${formatPosition(newest)} is ` +
+        `${describeHolders(newest)}`;
+      report('acknowledged-on-majority-of-disks', [node], explanation);
     },
   };
 }
 
 function firstLost(
-  committed: Committed,
+  committed: CommittedEntries,
   from: number,
-  isKept: (position: LogPosition) => boolean,
+  isOnMajority: (position: LogPosition) => boolean,
 ): LogPosition | undefined {
   for (let index = from; index <= committed.lastIndex; index++) {
     const entry = committed.at(index);
-    if (entry !== undefined && !isKept(entry)) return entry;
+    if (entry !== undefined && !isOnMajority(entry)) return entry;
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 import type { AppendResponse } from '../../raft/core/types.ts';
-import { named } from './log-view.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * SAFETY (Raft §5.3, Figure 2): a follower's durable log equals the leader's up to the index that
@@ -13,8 +13,8 @@ import type { Report } from './report.ts';
  *
  * @param leader - the receiver of the response
  */
-export function acknowledgementIsOnDisk(
-  report: Report,
+export function checkAcknowledgementOnDisk(
+  report: ReportViolation,
   leader: NodeView,
   follower: NodeView | undefined,
   { term, result }: AppendResponse,
@@ -28,11 +28,13 @@ export function acknowledgementIsOnDisk(
   const onDisk = follower.disk.log.termAt(matchIndex);
   const atLeader = leader.log.termAt(matchIndex);
   if (atLeader !== undefined && follower.holds({ index: matchIndex, term: atLeader })) return;
-  const said = (found: number | undefined): string =>
-    found === undefined ? 'nothing' : named({ index: matchIndex, term: found as typeof term });
-  const sentence =
+  const describeEntry = (found: number | undefined): string =>
+    found === undefined
+      ? 'nothing'
+      : formatPosition({ index: matchIndex, term: found as typeof term });
+  const explanation =
     `${follower.node} acknowledged index ${matchIndex} to ${leader.node}, leader of term ` +
-    `${term}, which holds ${said(atLeader)} there, but the disk of ${follower.node} holds ` +
-    `${said(onDisk)}`;
-  report('acknowledgement-on-disk', [leader.node, follower.node], sentence);
+    `${term}, which holds ${describeEntry(atLeader)} there, but the disk of ${follower.node} holds ` +
+    `${describeEntry(onDisk)}`;
+  report('acknowledgement-on-disk', [leader.node, follower.node], explanation);
 }

@@ -1,7 +1,7 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 
 /** The committed entries by index, as seen at the node that committed each one first. */
-export class Committed {
+export class CommittedEntries {
   readonly #entries: (Entry | undefined)[] = [undefined];
   readonly #nodes: (NodeId | undefined)[] = [undefined];
 

@@ -8,8 +8,8 @@ import {
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Ready } from '../../raft/core/types.ts';
 import type { NodeView } from './node-view.ts';
-import * as format from '../trace/words.ts';
-import type { Report } from './report.ts';
+import * as format from '../trace/format.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * Checks that a leader starts a change only from a committed configuration and after committing an
@@ -20,7 +20,7 @@ import type { Report } from './report.ts';
  *
  * @param view - the state before the step
  */
-export function oneChangeAtATime(report: Report, view: NodeView, ready: Ready): void {
+export function checkOneChangeAtATime(report: ReportViolation, view: NodeView, ready: Ready): void {
   if (ready.role !== 'leader') return;
   const { node, log } = view;
   let { index, configuration: before } = log.configurationAt(Infinity);
@@ -30,21 +30,21 @@ export function oneChangeAtATime(report: Report, view: NodeView, ready: Ready): 
     const inStep = ready.entries.find((one) => one.index === ready.commitIndex)?.term;
     const committedTerm = inStep ?? log.termAt(ready.commitIndex);
     const change = `${node}, leader of term ${ready.term}, changed the configuration from ${format.configuration(before)} to ${format.configuration(after)}`;
-    if (!isNextOf(before, after)) {
+    if (!isValidSuccessor(before, after)) {
       report('one-change-at-a-time', [node], `${change}, whose quorums need not overlap`);
     } else if (index > ready.commitIndex) {
-      const sentence = `${change}, though the previous configuration at index ${index} is not committed`;
-      report('one-change-at-a-time', [node], sentence);
+      const explanation = `${change}, though the previous configuration at index ${index} is not committed`;
+      report('one-change-at-a-time', [node], explanation);
     } else if (!isJoint(before) && committedTerm !== ready.term) {
-      const sentence = `${change}, though it has committed nothing in its term`;
-      report('one-change-at-a-time', [node], sentence);
+      const explanation = `${change}, though it has committed nothing in its term`;
+      report('one-change-at-a-time', [node], explanation);
     }
     before = after;
     index = entry.index;
   }
 }
 
-function isNextOf(before: Configuration, after: Configuration): boolean {
+function isValidSuccessor(before: Configuration, after: Configuration): boolean {
   if (isJoint(before)) return !isJoint(after) && isSameSet(before.voters, after.voters);
   return isSameSet(before.voters, isJoint(after) ? after.outgoing : after.voters);
 }
@@ -55,7 +55,11 @@ function isNextOf(before: Configuration, after: Configuration): boolean {
  *
  * @param view - the state after the election
  */
-export function electedByQuorum(report: Report, view: NodeView, views: readonly NodeView[]): void {
+export function checkElectedByQuorum(
+  report: ReportViolation,
+  view: NodeView,
+  views: readonly NodeView[],
+): void {
   const { node, term, log } = view;
   const { configuration } = log;
   const mayHaveVoted = (voter: string): boolean => {
@@ -63,10 +67,10 @@ export function electedByQuorum(report: Report, view: NodeView, views: readonly 
     return views.find((one) => one.node === voter)?.mayHaveVotedFor(node, term) !== false;
   };
   if (hasQuorum(configuration, mayHaveVoted)) return;
-  const sentence =
+  const explanation =
     `${node} leads in term ${term} without the votes of a quorum of ${format.configuration(configuration)}, ` +
     `the configuration in its log`;
-  report('elected-by-quorum', [node], sentence);
+  report('elected-by-quorum', [node], explanation);
 }
 
 /**
@@ -74,13 +78,17 @@ export function electedByQuorum(report: Report, view: NodeView, views: readonly 
  *
  * @param view - the state before the step
  */
-export function whoLeftLeadsNoMore(report: Report, view: NodeView, ready: Ready): void {
+export function checkRemovedLeaderStepsDown(
+  report: ReportViolation,
+  view: NodeView,
+  ready: Ready,
+): void {
   const { node, role, term, log, commitIndex } = view;
   if (role !== 'leader' || ready.role !== 'leader' || ready.term !== term) return;
   const { index, configuration } = log.configurationAt(Infinity);
   if (index > commitIndex || isVoter(configuration, node)) return;
-  const sentence =
+  const explanation =
     `${node} still leads in term ${term}, though the configuration ` +
     `${format.configuration(configuration)} that it committed at index ${index} excludes it`;
-  report('who-left-leads-no-more', [node], sentence);
+  report('who-left-leads-no-more', [node], explanation);
 }

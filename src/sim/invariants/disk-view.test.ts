@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { LOG_START } from '../../raft/core/log.ts';
-import type { Restored } from '../../raft/core/core.ts';
+import type { RestoredState } from '../../raft/core/core.ts';
 import { DiskView } from './disk-view.ts';
-import { hard, logOf } from './testing/told-cluster.ts';
+import { hard, logOf } from './testing/scripted-cluster.ts';
 
-const found = (...terms: readonly number[]): Restored => ({
+const found = (...terms: readonly number[]): RestoredState => ({
   hardState: hard(0),
   base: LOG_START,
   entries: logOf(...terms),
@@ -20,14 +20,14 @@ test('the disk view accepts any prefix of the records that were pending when the
     [[1, 1, 1, 1], false],
   ] as const) {
     const view = new DiskView();
-    for (const entry of logOf(1, 1, 1)) view.handed({ entries: [entry] });
+    for (const entry of logOf(1, 1, 1)) view.addPending({ entries: [entry] });
     expect(view.explains(found(...there)), there.join()).toBe(isExplained);
   }
 });
 
 test('a settings record does not consume the pending records of the disk view', () => {
   const view = new DiskView();
-  view.handed({ entries: logOf(1) });
+  view.addPending({ entries: logOf(1) });
   view.written('wal', 10, [{ patienceNs: 5 }]);
   expect(view.explains(found(1))).toBe(true);
 });

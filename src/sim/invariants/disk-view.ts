@@ -1,4 +1,4 @@
-import type { Restored } from '../../raft/core/core.ts';
+import type { RestoredState } from '../../raft/core/core.ts';
 import { type HardState, type LogPosition, term } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
@@ -46,7 +46,7 @@ export class DiskView {
   }
 
   /** Records that a step passed `records` to the WAL. */
-  handed(records: WalRecords): void {
+  addPending(records: WalRecords): void {
     this.#handed.push(records);
   }
 
@@ -120,19 +120,19 @@ export class DiskView {
    * of the unsynced ones. The prefix may include an unreported batch, written by the call in which
    * the node died. On success, all other writes are discarded.
    */
-  explains(restored: Restored): boolean {
+  explains(restored: RestoredState): boolean {
     // The node may have died while writing a batch with only some of the pending records.
-    const untold = this.#handed.map((records) => ({ file: '', end: 0, records: [records] }));
-    const candidates = [...this.#unsynced, ...untold];
+    const unreported = this.#handed.map((records) => ({ file: '', end: 0, records: [records] }));
+    const candidates = [...this.#unsynced, ...unreported];
     for (let kept = candidates.length; kept >= 0; kept--) {
       const expected = { hard: this.hard, log: kept === 0 ? this.log : this.log.copy() };
       for (const batch of candidates.slice(0, kept)) replay(expected, batch);
       const isJoined = !isSame(expected, restored);
-      if (isJoined && !isSame(joined(expected, restored), restored)) continue;
-      const isUntoldSynced = this.#isMoreSynced && kept > this.#unsynced.length;
+      if (isJoined && !isSame(alignWithSnapshot(expected, restored), restored)) continue;
+      const isUnreportedSynced = this.#isMoreSynced && kept > this.#unsynced.length;
       this.#unsynced = candidates.slice(0, kept);
       this.#handed = [];
-      if (isUntoldSynced || this.#renewed.size > 0) this.#settle();
+      if (isUnreportedSynced || this.#renewed.size > 0) this.#settle();
       // The node is about to record that its log starts after the snapshot.
       const { base, configuration } = restored;
       if (isJoined) this.#handed = [{ base, isReplaced: true, configuration }];
@@ -187,9 +187,9 @@ function replay(
 }
 
 /** Restarts the log after the snapshot if it lacks the snapshot's last entry (Raft §7). */
-function joined(
+function alignWithSnapshot(
   { hard, log }: { readonly hard: HardState; readonly log: LogView },
-  { snapshot, configuration }: Restored,
+  { snapshot, configuration }: RestoredState,
 ): { readonly hard: HardState; readonly log: LogView } {
   if (snapshot === undefined || log.holds(snapshot)) return { hard, log };
   const behind = new LogView();
@@ -200,7 +200,7 @@ function joined(
 
 function isSame(
   { hard, log }: { readonly hard: HardState; readonly log: LogView },
-  { hardState, base, entries }: Restored,
+  { hardState, base, entries }: RestoredState,
 ): boolean {
   return (
     hard.term === hardState.term &&

@@ -8,132 +8,146 @@ import {
   hard,
   heartbeat,
   logOf,
-  ToldCluster,
+  ScriptedCluster,
   vote,
   voteRequest,
-} from './testing/told-cluster.ts';
+} from './testing/scripted-cluster.ts';
 
 /** Creates a cluster whose leader n1 has committed one entry on the disks of n1 and n2. */
-function committed(): ToldCluster {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.replicate(['n2'], { term: 1, entries: logOf(1) });
-  return told.step('n1', { commit: 1 }).apply('n1', 1);
+function committed(): ScriptedCluster {
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
+  return cluster.step('n1', { commit: 1 }).apply('n1', 1);
 }
 
 test('a commit that is on one of three disks violates the disk majority invariant (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.step('n2', { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.step('n2', { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
+  expect(cluster.broken).toBe(
     'acknowledged-on-majority-of-disks: n1 committed entry 1 of term 1 as leader of term 1, ' +
       'but it is only on the disks of n1 (of 3 voters)',
   );
 });
 
 test('acknowledging an uncommitted index violates the disk majority invariant (§8)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.answer('n1', told.submit('n1', 'command'), 1);
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.answer('n1', cluster.submit('n1', 'command'), 1);
+  expect(cluster.broken).toBe(
     'acknowledged-on-majority-of-disks: n1 acknowledged index 1 to a client, but no node has committed it',
   );
 });
 
 test('overwriting an acknowledged entry so that only a minority holds it is a violation (§5.3)', () => {
-  const told = committed();
-  told.answer('n1', told.submit('n1', 'command'), 1);
-  told.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
-  expect(told.broken).toBe(
+  const cluster = committed();
+  cluster.answer('n1', cluster.submit('n1', 'command'), 1);
+  cluster.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
+  expect(cluster.broken).toBe(
     'acknowledged-on-majority-of-disks: n2 replaced its log from index 1, and the ' +
       'acknowledged entry 1 of term 1 is now only on the disks of n1 (of 3 voters)',
   );
 });
 
 test('a stale append that truncates acknowledged entries is a violation (§5.3)', () => {
-  const told = new ToldCluster(3)
+  const cluster = new ScriptedCluster(3)
     .elect('n1', 1)
     .step('n1', { entries: [entry(2, 1)] })
     .sync('n1');
-  told.replicate(['n2'], { term: 1, entries: logOf(1, 1) });
-  told.step('n1', { commit: 2 }).apply('n1', 1, 2);
-  told.answer('n1', told.submit('n1', 'command'), 2).replicate(['n2'], { entries: logOf(1) });
-  expect(told.broken).toContain('from index 1, and the acknowledged entry 2 of term 1');
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1, 1) });
+  cluster.step('n1', { commit: 2 }).apply('n1', 1, 2);
+  cluster.answer('n1', cluster.submit('n1', 'command'), 2).replicate(['n2'], { entries: logOf(1) });
+  expect(cluster.broken).toContain('from index 1, and the acknowledged entry 2 of term 1');
 });
 
 test('rewriting an acknowledged entry, or dropping it on a minority, is no violation (§5.3)', () => {
-  const told = committed().replicate(['n3'], { term: 1, entries: logOf(1) });
-  told.answer('n1', told.submit('n1', 'command'), 1).replicate(['n2'], { entries: logOf(1) });
-  told.replicate(['n3'], { term: 2, entries: [entry(1, 2)] });
-  expect(told.broken).toBeUndefined();
+  const cluster = committed().replicate(['n3'], { term: 1, entries: logOf(1) });
+  cluster.answer('n1', cluster.submit('n1', 'command'), 1).replicate(['n2'], { entries: logOf(1) });
+  cluster.replicate(['n3'], { term: 2, entries: [entry(1, 2)] });
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('the disk majority invariant counts only the synced part of a file (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster
     .step('n2', { term: 1, entries: logOf(1) })
     .sync('n2', 150)
     .step('n1', { commit: 1 });
-  expect(told.broken).toContain('acknowledged-on-majority-of-disks');
+  expect(cluster.broken).toContain('acknowledged-on-majority-of-disks');
 });
 
 test('a deliberately damaged disk still counts towards the majority', () => {
-  const told = committed();
-  told.observer.happened({ kind: 'bit-flipped', node: nodeId('n2') });
-  told.stop('n2', { type: 'killed' }).stop('n2', { type: 'refused', error: new Error('damage') });
-  told.answer('n1', told.submit('n1', 'command'), 1);
-  expect(told.broken).toBeUndefined();
+  const cluster = committed();
+  cluster.observer.happened({ kind: 'bit-flipped', node: nodeId('n2') });
+  cluster
+    .stop('n2', { type: 'killed' })
+    .stop('n2', { type: 'refused', error: new Error('damage') });
+  cluster.answer('n1', cluster.submit('n1', 'command'), 1);
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('writing a lower term to disk violates disk-term-never-back (§5.1)', () => {
-  const told = new ToldCluster(3).write('n1', { hardState: hard(3) });
-  expect(told.write('n1', { hardState: hard(2) }).broken).toBe(
+  const cluster = new ScriptedCluster(3).write('n1', { hardState: hard(3) });
+  expect(cluster.write('n1', { hardState: hard(2) }).broken).toBe(
     'disk-term-never-back: n1 wrote term 2 to its disk after term 3',
   );
 });
 
 test('an in-memory term below the recovered term violates disk-term-never-back (§5.1)', () => {
-  const told = new ToldCluster(3).step('n1', { term: 3, hard: hard(3) }).sync('n1');
-  told.stop('n1').start('n1').step('n1', { term: 0 });
-  expect(told.broken).toBe('disk-term-never-back: n1 went back from term 3 to term 0');
+  const cluster = new ScriptedCluster(3).step('n1', { term: 3, hard: hard(3) }).sync('n1');
+  cluster.stop('n1').start('n1').step('n1', { term: 0 });
+  expect(cluster.broken).toBe('disk-term-never-back: n1 went back from term 3 to term 0');
 });
 
 test('a second vote in the same term violates vote-kept, even after a restart (§5.2)', () => {
-  const told = new ToldCluster(3).write('n3', { hardState: hard(2, 'n1') }).sync('n3');
-  told.stop('n3').start('n3', { hardState: hard(2, 'n1') });
-  expect(told.write('n3', { hardState: hard(2, 'n2') }).broken).toBe(
+  const cluster = new ScriptedCluster(3).write('n3', { hardState: hard(2, 'n1') }).sync('n3');
+  cluster.stop('n3').start('n3', { hardState: hard(2, 'n1') });
+  expect(cluster.write('n3', { hardState: hard(2, 'n2') }).broken).toBe(
     'vote-kept: n3 voted for n1 in term 2, and then for n2 in the same term',
   );
 });
 
 test('a node may vote again in a new term, or after a power failure lost its unsynced vote (§5.2)', () => {
-  const told = new ToldCluster(3).write('n3', { hardState: hard(2, 'n1') }).sync('n3');
-  told.write('n3', { hardState: hard(3, 'n2') });
+  const cluster = new ScriptedCluster(3).write('n3', { hardState: hard(2, 'n1') }).sync('n3');
+  cluster.write('n3', { hardState: hard(3, 'n2') });
   // The vote never reached the disk, so it was never sent.
-  told.stop('n3').start('n3', { hardState: hard(2, 'n1') });
-  told.write('n3', { hardState: hard(3, 'n1') }).sync('n3');
-  expect(told.broken).toBeUndefined();
+  cluster.stop('n3').start('n3', { hardState: hard(2, 'n1') });
+  cluster.write('n3', { hardState: hard(3, 'n1') }).sync('n3');
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('a vote that arrives before it is durable violates vote-kept (§5.2, Figure 2)', () => {
-  const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
-  told.step('n2', { term: 2, hard: hard(2, 'n1') }).step('n1', {}, [vote('n2', 2)]);
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).step('n1', {
+    role: 'candidate',
+    term: 2,
+    hard: hard(2, 'n1'),
+  });
+  cluster.step('n2', { term: 2, hard: hard(2, 'n1') }).step('n1', {}, [vote('n2', 2)]);
+  expect(cluster.broken).toBe(
     'vote-kept: n1 received the vote of n2 in term 2, but the disk of n2 holds term 0 with a ' +
       'vote for nobody',
   );
 });
 
 test("requesting votes before the candidate's own vote is durable violates vote-kept (§5.2, Figure 2)", () => {
-  const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
-  const asked = (): ToldCluster => told.step('n2', {}, [voteRequest('n1', 2)]);
-  expect(asked().broken).toBe(
+  const cluster = new ScriptedCluster(3).step('n1', {
+    role: 'candidate',
+    term: 2,
+    hard: hard(2, 'n1'),
+  });
+  const requestVote = (): ScriptedCluster => cluster.step('n2', {}, [voteRequest('n1', 2)]);
+  expect(requestVote().broken).toBe(
     'vote-kept: n1 requested votes in term 2, but its disk holds term 0 with a vote for nobody',
   );
 });
 
 test('a vote request sent after a durable self-vote may arrive late without a violation (§5.2)', () => {
-  const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
-  told.sync('n1').step('n2', {}, [voteRequest('n1', 2)]);
-  told.step('n1', { role: 'follower', term: 3, hard: hard(3) }).sync('n1');
-  expect(told.step('n3', {}, [voteRequest('n1', 2)]).broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).step('n1', {
+    role: 'candidate',
+    term: 2,
+    hard: hard(2, 'n1'),
+  });
+  cluster.sync('n1').step('n2', {}, [voteRequest('n1', 2)]);
+  cluster.step('n1', { role: 'follower', term: 3, hard: hard(3) }).sync('n1');
+  expect(cluster.step('n3', {}, [voteRequest('n1', 2)]).broken).toBeUndefined();
 });
 
 test.each([
@@ -143,10 +157,10 @@ test.each([
 ])(
   'a follower that acknowledges an entry that %s violates acknowledgement-on-disk (§5.3)',
   (_, entries, isSynced, index, what) => {
-    const told = new ToldCluster(3).elect('n1', 1).step('n1', { entries: [entry(2, 1)] });
-    told.step('n2', { term: 1, hard: hard(1, 'n1'), entries: isSynced ? entries : logOf(1, 1) });
-    if (isSynced) told.sync('n2');
-    expect(told.step('n1', {}, [acknowledgement('n2', 1, index)]).broken).toBe(
+    const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', { entries: [entry(2, 1)] });
+    cluster.step('n2', { term: 1, hard: hard(1, 'n1'), entries: isSynced ? entries : logOf(1, 1) });
+    if (isSynced) cluster.sync('n2');
+    expect(cluster.step('n1', {}, [acknowledgement('n2', 1, index)]).broken).toBe(
       'acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds ' +
         `entry 2 of term 1 there, but the disk of n2 ${what}`,
     );
@@ -154,23 +168,23 @@ test.each([
 );
 
 test('a late acknowledgement is not checked once the leader or the follower is in a later term (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.replicate(['n2'], { term: 1, hard: hard(1, 'n1'), entries: logOf(1) });
-  told.step('n1', {}, [acknowledgement('n2', 1, 1)]);
-  told.replicate(['n2'], { term: 3, hard: hard(3), entries: [entry(1, 3)] });
-  told.step('n1', {}, [acknowledgement('n2', 1, 1)]);
-  told.elect('n1', 4).step('n1', {}, [acknowledgement('n2', 3, 7)]);
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.replicate(['n2'], { term: 1, hard: hard(1, 'n1'), entries: logOf(1) });
+  cluster.step('n1', {}, [acknowledgement('n2', 1, 1)]);
+  cluster.replicate(['n2'], { term: 3, hard: hard(3), entries: [entry(1, 3)] });
+  cluster.step('n1', {}, [acknowledgement('n2', 1, 1)]);
+  cluster.elect('n1', 4).step('n1', {}, [acknowledgement('n2', 3, 7)]);
+  expect(cluster.broken).toBeUndefined();
 });
 
 /**
  * Makes n2, which holds entries of terms 1 and 2, vote in term 3 for n1, whose log ends at `last`.
  */
-function voted(last: readonly [number, number]): ToldCluster {
-  const told = new ToldCluster(3).elect('n3', 1).elect('n3', 2);
-  told.replicate(['n2'], { term: 2, hard: hard(2), entries: logOf(1, 2) });
-  told.step('n1', { role: 'candidate', term: 3, hard: hard(3, 'n1') }).sync('n1');
-  return told.step('n2', { term: 3, hard: hard(3, 'n1'), votes: 'n1' }, [
+function voted(last: readonly [number, number]): ScriptedCluster {
+  const cluster = new ScriptedCluster(3).elect('n3', 1).elect('n3', 2);
+  cluster.replicate(['n2'], { term: 2, hard: hard(2), entries: logOf(1, 2) });
+  cluster.step('n1', { role: 'candidate', term: 3, hard: hard(3, 'n1') }).sync('n1');
+  return cluster.step('n2', { term: 3, hard: hard(3, 'n1'), votes: 'n1' }, [
     voteRequest('n1', 3, last),
   ]);
 }
@@ -194,13 +208,17 @@ test('a vote for a candidate whose log is at least as up to date is no violation
 });
 
 test('a late vote from a voter that has moved to a later term is no violation (§5.2)', () => {
-  const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
-  told.step('n2', { term: 2, hard: hard(2, 'n1') }).sync('n2');
-  told
+  const cluster = new ScriptedCluster(3).step('n1', {
+    role: 'candidate',
+    term: 2,
+    hard: hard(2, 'n1'),
+  });
+  cluster.step('n2', { term: 2, hard: hard(2, 'n1') }).sync('n2');
+  cluster
     .step('n2', { term: 3, hard: hard(3, 'n3') })
     .sync('n2')
     .step('n1', {}, [vote('n2', 2)]);
-  expect(told.broken).toBeUndefined();
+  expect(cluster.broken).toBeUndefined();
 });
 
 test.each([
@@ -227,10 +245,12 @@ test.each([
   ],
 ])(
   'a restart that recovers %s differently from what was synced is a violation (Figure 2)',
-  (_what, found, says) => {
-    const told = new ToldCluster(3);
-    told.replicate(['n2'], { term: 2, hard: hard(2, 'n1'), entries: logOf(1, 1) });
-    expect(told.stop('n2').start('n2', { entries: logOf(1, 1), ...found }).broken).toBe(says);
+  (_what, found, expected) => {
+    const cluster = new ScriptedCluster(3);
+    cluster.replicate(['n2'], { term: 2, hard: hard(2, 'n1'), entries: logOf(1, 1) });
+    expect(cluster.stop('n2').start('n2', { entries: logOf(1, 1), ...found }).broken).toBe(
+      expected,
+    );
   },
 );
 
@@ -239,15 +259,17 @@ test.each([
   ['recovered from the page cache', logOf(1, 1), 'only on the disks of n1'],
 ])(
   'an unsynced write may be %s, and does not count towards a majority of disks',
-  (_how, entries, says) => {
-    const told = new ToldCluster(3)
+  (_how, entries, expected) => {
+    const cluster = new ScriptedCluster(3)
       .elect('n1', 1)
       .step('n1', { entries: [entry(2, 1)] })
       .sync('n1');
-    told.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n2', { entries: [entry(2, 1)] });
-    told.stop('n2', { type: 'killed' }).start('n2', { entries });
-    expect(told.broken, 'the restart is no violation').toBeUndefined();
-    expect(told.step('n1', { commit: 2 }).broken).toContain(says);
+    cluster
+      .replicate(['n2'], { term: 1, entries: logOf(1) })
+      .step('n2', { entries: [entry(2, 1)] });
+    cluster.stop('n2', { type: 'killed' }).start('n2', { entries });
+    expect(cluster.broken, 'the restart is no violation').toBeUndefined();
+    expect(cluster.step('n1', { commit: 2 }).broken).toContain(expected);
   },
 );
 
@@ -255,22 +277,22 @@ test.each([
   ['in place', 'wal'],
   ['in a new file', 'wal-2'],
 ])('entries that recovery syncs %s count as durable', (_where, file) => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.step('n2', { term: 1, entries: logOf(1) }).stop('n2', { type: 'killed' });
-  told.observer.synced(nodeId('n2'), file, 10_000);
-  told.start('n2', { entries: logOf(1) }).step('n1', { commit: 1 });
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.step('n2', { term: 1, entries: logOf(1) }).stop('n2', { type: 'killed' });
+  cluster.observer.synced(nodeId('n2'), file, 10_000);
+  cluster.start('n2', { entries: logOf(1) }).step('n1', { commit: 1 });
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('recovery may find a batch that was written by the call in which the node died', () => {
-  const told = new ToldCluster(3);
-  const { observer } = told;
+  const cluster = new ScriptedCluster(3);
+  const { observer } = cluster;
   const handed = { hardState: hard(1, 'n1'), entries: [] };
-  told.observer = { ...observer, written: () => {} };
-  told.step('n2', { term: 1, hard: handed.hardState });
-  told.observer = observer;
-  told.stop('n2').start('n2', { hardState: handed.hardState });
-  expect(told.broken).toBeUndefined();
+  cluster.observer = { ...observer, written: () => {} };
+  cluster.step('n2', { term: 1, hard: handed.hardState });
+  cluster.observer = observer;
+  cluster.stop('n2').start('n2', { hardState: handed.hardState });
+  expect(cluster.broken).toBeUndefined();
 });
 
 test.each([
@@ -279,103 +301,105 @@ test.each([
   ['a missing file', new DiskError('ENOENT', 'read', 'x'), 'failed'],
   ['damage that no fault caused', new Error('batch 3 is damaged'), 'refused'],
 ] as const)('a node that stops because of %s violates node-failed', (_why, error, type) => {
-  const told = new ToldCluster(3).stop('n2', { type, error });
-  expect(told.broken).toMatch(new RegExp(`^node-failed: n2 .* ${error.message}$`));
+  const cluster = new ScriptedCluster(3).stop('n2', { type, error });
+  expect(cluster.broken).toMatch(new RegExp(`^node-failed: n2 .* ${error.message}$`));
 });
 
 test('a kill, a power failure or a disk error does not violate node-failed', () => {
-  const told = new ToldCluster(3).stop('n1', { type: 'killed' }).stop('n2');
-  told.stop('n3', { type: 'failed', error: new DiskError('EIO', 'sync', 'wal') });
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).stop('n1', { type: 'killed' }).stop('n2');
+  cluster.stop('n3', { type: 'failed', error: new DiskError('EIO', 'sync', 'wal') });
+  expect(cluster.broken).toBeUndefined();
 });
 
 /** Creates a cluster that has committed two entries and acknowledged them to a client. */
-function acknowledged(): ToldCluster {
-  const told = new ToldCluster(3)
+function acknowledged(): ScriptedCluster {
+  const cluster = new ScriptedCluster(3)
     .elect('n1', 1)
     .step('n1', { entries: [entry(2, 1)] })
     .sync('n1');
-  told.replicate(['n2'], { term: 1, entries: logOf(1, 1) });
-  told.step('n1', { commit: 2 }).apply('n1', 1, 2);
-  return told.answer('n1', told.submit('n1', 'command'), 2);
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1, 1) });
+  cluster.step('n1', { commit: 2 }).apply('n1', 1, 2);
+  return cluster.answer('n1', cluster.submit('n1', 'command'), 2);
 }
 
 test('a linearizable read that misses an earlier acknowledged write is a violation (thesis §6.4)', () => {
-  const told = acknowledged();
-  expect(told.answer('n3', told.submit('n3', 'read'), 1, 'n2').broken).toBe(
+  const cluster = acknowledged();
+  expect(cluster.answer('n3', cluster.submit('n3', 'read'), 1, 'n2').broken).toBe(
     'read-reflects-acknowledged: a linearizable read at n3 was served by n2 in term 1 from a ' +
       'state up to index 1, though n1 had acknowledged index 2 before the read began',
   );
 });
 
 test('a linearizable read that is older than an earlier read is a violation (thesis §6.4)', () => {
-  const told = acknowledged()
+  const cluster = acknowledged()
     .step('n1', { entries: [entry(3, 1)] })
     .sync('n1');
-  told
+  cluster
     .replicate(['n2'], { entries: [entry(3, 1)] })
     .step('n1', { commit: 3 })
     .apply('n1', 3);
-  told.answer('n1', told.submit('n1', 'read'), 3);
-  expect(told.answer('n2', told.submit('n2', 'read'), 2).broken).toContain(
+  cluster.answer('n1', cluster.submit('n1', 'read'), 3);
+  expect(cluster.answer('n2', cluster.submit('n2', 'read'), 2).broken).toContain(
     'acknowledged index 3 before',
   );
 });
 
 test('a linearizable read served in a term that ended before the read began is a violation (thesis §6.4)', () => {
-  const told = acknowledged().elect('n2', 2);
-  expect(told.answer('n1', told.submit('n1', 'read'), 2).broken).toBe(
+  const cluster = acknowledged().elect('n2', 2);
+  expect(cluster.answer('n1', cluster.submit('n1', 'read'), 2).broken).toBe(
     'read-reflects-acknowledged: a linearizable read at n1 was served by n1 in term 1, ' +
       'though n2 was elected in term 2 before the read began',
   );
 });
 
 test('the old leader may serve a read that arrived before the next election (thesis §6.4)', () => {
-  const told = acknowledged();
-  const early = told.submit('n1', 'read');
-  expect(told.elect('n2', 2).answer('n1', early, 2).broken).toBeUndefined();
+  const cluster = acknowledged();
+  const early = cluster.submit('n1', 'read');
+  expect(cluster.elect('n2', 2).answer('n1', early, 2).broken).toBeUndefined();
 });
 
 test.each([
   ['that arrived before the acknowledgement', 'read'],
   ['with stale consistency', 'stale'],
 ] as const)('a read %s may miss an acknowledged write (thesis §6.4)', (_which, what) => {
-  const told = new ToldCluster(3);
-  const early = told.submit('n3', 'read');
-  told.elect('n1', 1).replicate(['n2'], { term: 1, entries: logOf(1) });
-  told.step('n1', { commit: 1 }).apply('n1', 1);
-  told.answer('n1', told.submit('n1', 'command'), 1);
-  told.answer('n3', what === 'read' ? early : told.submit('n3', 'stale'), 0);
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3);
+  const early = cluster.submit('n3', 'read');
+  cluster.elect('n1', 1).replicate(['n2'], { term: 1, entries: logOf(1) });
+  cluster.step('n1', { commit: 1 }).apply('n1', 1);
+  cluster.answer('n1', cluster.submit('n1', 'command'), 1);
+  cluster.answer('n3', what === 'read' ? early : cluster.submit('n3', 'stale'), 0);
+  expect(cluster.broken).toBeUndefined();
 });
 
-const ask: Input = { type: 'read', id: 5 };
+const readInput: Input = { type: 'read', id: 5 };
 
 test('confirming a read after reaching only a minority violates read-confirmed (§6.4)', () => {
-  const told = new ToldCluster(3).elect('n1', 1).step('n2', { term: 1 }, [heartbeat('n1', 1)]);
-  told.step('n1', {}, [ask]);
-  expect(told.step('n1', { reads: [5] }).broken).toBe(
+  const cluster = new ScriptedCluster(3)
+    .elect('n1', 1)
+    .step('n2', { term: 1 }, [heartbeat('n1', 1)]);
+  cluster.step('n1', {}, [readInput]);
+  expect(cluster.step('n1', { reads: [5] }).broken).toBe(
     'read-confirmed: n1 confirmed a linearizable read as leader of term 1, but only n1 (of 3 ' +
       'voters) heard from it after the read arrived',
   );
 });
 
 test('a majority that heard the leader confirms a read even if it then moves to a later term (§6.4)', () => {
-  const told = new ToldCluster(3).elect('n1', 1).step('n1', {}, [ask]);
-  told.step('n2', { term: 2 }, [heartbeat('n1', 1)]);
-  told.step('n2', {}, [heartbeat('n3', 2)]).step('n1', { reads: [5] });
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', {}, [readInput]);
+  cluster.step('n2', { term: 2 }, [heartbeat('n1', 1)]);
+  cluster.step('n2', {}, [heartbeat('n3', 2)]).step('n1', { reads: [5] });
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('heartbeats from before a restart do not confirm a new read with the same id (§6.4)', () => {
-  const told = new ToldCluster(3).elect('n1', 1).step('n1', {}, [ask]);
-  told
+  const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', {}, [readInput]);
+  cluster
     .step('n2', { term: 1 }, [heartbeat('n1', 1)])
     .stop('n1')
     .start('n1');
-  told
+  cluster
     .elect('n1', 2)
-    .step('n1', {}, [ask])
+    .step('n1', {}, [readInput])
     .step('n1', { reads: [5] });
-  expect(told.broken).toContain('read-confirmed: n1 confirmed');
+  expect(cluster.broken).toContain('read-confirmed: n1 confirmed');
 });

@@ -36,13 +36,13 @@ export class EntryTree {
 
   /** Forgets the node's own entries after `aboveTerm`, which no node has any more. */
   forget(node: NodeId, aboveTerm: number): void {
-    const kept = (known: KnownEntry | undefined): KnownEntry | undefined => {
+    const prune = (known: KnownEntry | undefined): KnownEntry | undefined => {
       if (known === undefined) return undefined;
-      const next = kept(known.next);
+      const next = prune(known.next);
       if (known.node === node && known.entry.term > aboveTerm) return next;
       return next === known.next ? known : { ...known, next };
     };
-    this.#known = this.#known.map(kept);
+    this.#known = this.#known.map(prune);
   }
 
   /** Returns whether a log that ends at `last` contains `position`. */

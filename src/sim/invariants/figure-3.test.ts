@@ -1,12 +1,12 @@
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { expect, test } from 'vitest';
-import { entry, logOf, ToldCluster } from './testing/told-cluster.ts';
+import { entry, logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
 
 const all = ['n1', 'n2', 'n3'];
 
 test('two leaders in one term violate election safety (§5.2)', () => {
-  const told = new ToldCluster(3).elect('n1', 4).elect('n3', 4);
-  expect(told.violations).toEqual([
+  const cluster = new ScriptedCluster(3).elect('n1', 4).elect('n3', 4);
+  expect(cluster.violations).toEqual([
     {
       invariant: 'election-safety',
       section: 'Raft §5.2, Figure 3',
@@ -18,131 +18,135 @@ test('two leaders in one term violate election safety (§5.2)', () => {
 });
 
 test('a node that leads the same term in two incarnations violates election safety (§5.2)', () => {
-  const told = new ToldCluster(3).elect('n1', 4).stop('n1').start('n1');
-  told.step('n1', { role: 'candidate' }).step('n1', { role: 'leader' });
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 4).stop('n1').start('n1');
+  cluster.step('n1', { role: 'candidate' }).step('n1', { role: 'leader' });
+  expect(cluster.broken).toBe(
     'election-safety: incarnation 2 of n1 leads in term 4, which its incarnation 1 already led',
   );
 });
 
 test('a leader of an older term may keep leading a minority (§5.2)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster
     .elect('n3', 2)
     .step('n1', { entries: [entry(2, 1)] })
     .step('n1', {})
     .step('n3', {});
-  expect(told.broken).toBeUndefined();
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('a sole voter may lead again in a term that never reached its disk (§5.2)', () => {
-  const told = new ToldCluster(1);
-  told.step('n1', { role: 'leader', term: 1, entries: [entry(1, 1, 'lost')] });
-  told
+  const cluster = new ScriptedCluster(1);
+  cluster.step('n1', { role: 'leader', term: 1, entries: [entry(1, 1, 'lost')] });
+  cluster
     .stop('n1')
     .start('n1', { hardState: { term: 0 as never, votedFor: undefined }, entries: [] });
-  told.elect('n1', 1, [entry(1, 1, 'another')]);
-  expect(told.broken).toBeUndefined();
+  cluster.elect('n1', 1, [entry(1, 1, 'another')]);
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('a leader that replaces one of its entries violates leader append-only (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 2).step('n1', { entries: [entry(2, 2)] });
-  told.step('n1', { entries: [entry(2, 2, 'another')] });
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 2).step('n1', { entries: [entry(2, 2)] });
+  cluster.step('n1', { entries: [entry(2, 2, 'another')] });
+  expect(cluster.broken).toBe(
     'leader-append-only: n1, leader of term 2 with a log up to index 2, replaced its entries from index 2',
   );
 });
 
 test('a leader that shortens its log violates leader append-only (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 2).step('n1', { last: 0 });
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 2).step('n1', { last: 0 });
+  expect(cluster.broken).toBe(
     'leader-append-only: n1, leader of term 2, shortened its log from index 1 to 0',
   );
 });
 
 test('a leader that steps down in the same step may have its log replaced (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 2).elect('n2', 3);
-  told.step('n1', { role: 'follower', term: 3, entries: [entry(1, 3)] });
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).elect('n1', 2).elect('n2', 3);
+  cluster.step('n1', { role: 'follower', term: 3, entries: [entry(1, 3)] });
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('different content at the same index and term violates log matching (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1, [entry(1, 1, 'a')]);
-  told.step('n2', { term: 1, entries: [entry(1, 1, 'b')] });
-  expect(told.broken).toBe('log-matching: entry 1 of term 1 has different content at n2 and at n1');
+  const cluster = new ScriptedCluster(3).elect('n1', 1, [entry(1, 1, 'a')]);
+  cluster.step('n2', { term: 1, entries: [entry(1, 1, 'b')] });
+  expect(cluster.broken).toBe(
+    'log-matching: entry 1 of term 1 has different content at n2 and at n1',
+  );
 });
 
 test('different predecessors of the same entry violate log matching (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1).elect('n1', 2);
-  told.step('n2', { term: 2, entries: [entry(1, 2)] });
-  told.step('n2', { entries: [entry(2, 2)] });
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1).elect('n1', 2);
+  cluster.step('n2', { term: 2, entries: [entry(1, 2)] });
+  cluster.step('n2', { entries: [entry(2, 2)] });
+  expect(cluster.broken).toBe(
     'log-matching: entry 2 of term 2 follows an entry of term 2 at n2, but one of term 1 at n1',
   );
 });
 
 test('a gap in a log violates log matching (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.observer.stepped(told.lifeOf('n2'), [], {
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.observer.stepped(cluster.incarnationOf('n2'), [], {
     ...readyOf(1),
     entries: [entry(3, 1)],
     lastIndex: 3 as never,
   });
-  expect(told.broken).toBe(
+  expect(cluster.broken).toBe(
     'log-matching: n2 appended entry 3 of term 1, but its log ends at index 0',
   );
 });
 
 test('a log recovered with different content violates log matching (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1, [entry(1, 1, 'a')]).stop('n1');
-  told.start('n1', { entries: [entry(1, 1, 'b')] });
-  expect(told.broken).toBe('log-matching: entry 1 of term 1 has different content at n1 and at n1');
+  const cluster = new ScriptedCluster(3).elect('n1', 1, [entry(1, 1, 'a')]).stop('n1');
+  cluster.start('n1', { entries: [entry(1, 1, 'b')] });
+  expect(cluster.broken).toBe(
+    'log-matching: entry 1 of term 1 has different content at n1 and at n1',
+  );
 });
 
 test('uncommitted entries may be replaced, and appended again after a truncation (§5.3)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.replicate(['n2'], { term: 1, entries: logOf(1) });
-  told.elect('n3', 2);
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
+  cluster.elect('n3', 2);
   // Leader n3 overwrites the entry at n2, and n1 restores it in a later term.
-  told.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
-  told.elect('n1', 3);
-  told.replicate(['n2', 'n3'], { term: 3, role: 'follower', entries: logOf(1, 3) });
-  told.step('n1', { commit: 2 }).step('n2', { commit: 2 }).step('n3', { commit: 2 });
-  expect(told.broken).toBeUndefined();
+  cluster.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
+  cluster.elect('n1', 3);
+  cluster.replicate(['n2', 'n3'], { term: 3, role: 'follower', entries: logOf(1, 3) });
+  cluster.step('n1', { commit: 2 }).step('n2', { commit: 2 }).step('n3', { commit: 2 });
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('a leader that lacks an entry committed in an earlier term violates leader completeness (§5.4)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
-  told.elect('n3', 2);
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
+  cluster.elect('n3', 2);
+  expect(cluster.broken).toBe(
     'leader-completeness: n3 was elected in term 2 without entry 1 of term 1, ' +
       'which n1 committed in term 1',
   );
 });
 
 test('a late commit of an entry that a newer leader lacks violates leader completeness (§5.4)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.replicate(['n2'], { term: 1, entries: logOf(1) });
-  told.elect('n3', 2).step('n3', { entries: [entry(2, 2), entry(3, 2)] });
-  told.step('n1', { commit: 1 });
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
+  cluster.elect('n3', 2).step('n3', { entries: [entry(2, 2), entry(3, 2)] });
+  cluster.step('n1', { commit: 1 });
+  expect(cluster.broken).toBe(
     'leader-completeness: n3 was elected in term 2 without entry 1 of term 1, ' +
       'which n1 committed in term 1',
   );
 });
 
 test('an old leader may commit late an entry that the new leader already has (§5.4)', () => {
-  const told = new ToldCluster(3).elect('n1', 1);
-  told.replicate(['n2'], { term: 1, entries: logOf(1) });
-  told.elect('n2', 2).step('n2', { entries: [entry(3, 2), entry(4, 2)] });
-  told.step('n1', { commit: 1 });
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3).elect('n1', 1);
+  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
+  cluster.elect('n2', 2).step('n2', { entries: [entry(3, 2), entry(4, 2)] });
+  cluster.step('n1', { commit: 1 });
+  expect(cluster.broken).toBeUndefined();
 });
 
 /** Builds Figure 8 (b): n1 led term 2 and replicated its entry only to n2. */
-function figure8(): ToldCluster {
-  const five = new ToldCluster(5).elect('n1', 1);
+function figure8(): ScriptedCluster {
+  const five = new ScriptedCluster(5).elect('n1', 1);
   five.replicate(['n2', 'n3', 'n4', 'n5'], { term: 1, entries: logOf(1) });
   five.elect('n1', 2).replicate(['n2'], { term: 2, entries: [entry(2, 2)] });
   return five;
@@ -183,50 +187,50 @@ test('an older-term entry is safe once a current-term entry is on a majority (§
 });
 
 /** Creates three nodes that all hold two entries, which leader n1 has committed. */
-function settled(): ToldCluster {
-  const told = new ToldCluster(3)
+function settled(): ScriptedCluster {
+  const cluster = new ScriptedCluster(3)
     .elect('n1', 1)
     .step('n1', { entries: [entry(2, 1)] })
     .sync('n1');
-  told.replicate(['n2', 'n3'], { term: 1, entries: logOf(1, 1) });
-  return told.step('n1', { commit: 2 }).step('n2', { commit: 2 });
+  cluster.replicate(['n2', 'n3'], { term: 1, entries: logOf(1, 1) });
+  return cluster.step('n1', { commit: 2 }).step('n2', { commit: 2 });
 }
 
 test('committing a different entry at a committed index violates state machine safety (§5.4.3)', () => {
-  const told = settled().elect('n2', 2);
-  told.step('n3', { term: 2, entries: [entry(2, 2)] }).step('n3', { commit: 2 });
-  expect(told.broken).toBe(
+  const cluster = settled().elect('n2', 2);
+  cluster.step('n3', { term: 2, entries: [entry(2, 2)] }).step('n3', { commit: 2 });
+  expect(cluster.broken).toBe(
     'state-machine-safety: n3 committed entry 2 of term 2 in term 2, ' +
       'where n1 had committed entry 2 of term 1',
   );
 });
 
 test('a follower that commits before any leader violates committed-by-leader (§5.3)', () => {
-  const told = settled()
+  const cluster = settled()
     .step('n1', { entries: [entry(3, 1)] })
     .step('n2', { entries: [entry(3, 1)] });
-  expect(told.step('n2', { commit: 3 }).broken).toBe(
+  expect(cluster.step('n2', { commit: 3 }).broken).toBe(
     'committed-by-leader: n2 committed entry 3 of term 1 in term 1, which no leader has committed',
   );
 });
 
 test('committing beyond the end of the log violates state machine safety (§5.4.3)', () => {
-  const told = settled().step('n3', { commit: 3 });
-  expect(told.broken).toBe(
+  const cluster = settled().step('n3', { commit: 3 });
+  expect(cluster.broken).toBe(
     'state-machine-safety: n3 committed up to index 3 in term 1, but its log ends at index 2',
   );
 });
 
 test("applying an entry that differs from the node's log violates state machine safety (§5.4.3)", () => {
-  const told = settled().apply('n1', 1, 2).apply('n2', 1).apply('n2', entry(2, 2));
-  expect(told.broken).toBe(
+  const cluster = settled().apply('n1', 1, 2).apply('n2', 1).apply('n2', entry(2, 2));
+  expect(cluster.broken).toBe(
     'state-machine-safety: n2 applied entry 2 of term 2, but its log has an entry of term 1 at that index',
   );
 });
 
 test('applying an entry that replaced a committed one violates state machine safety (§5.4.3)', () => {
-  const told = settled().step('n2', { term: 2, entries: [entry(2, 2)] });
-  expect(told.apply('n2', 1, 2).broken).toBe(
+  const cluster = settled().step('n2', { term: 2, entries: [entry(2, 2)] });
+  expect(cluster.apply('n2', 1, 2).broken).toBe(
     'state-machine-safety: n2 applied entry 2 of term 2, where n1 had committed entry 2 of term 1',
   );
 });
@@ -238,8 +242,8 @@ test.each([
     [2],
     'n1 applied entry 2 of term 1 after index 0, skipping the entries in between',
   ],
-])('applying entries %s violates applied-never-back (Figure 2)', (_name, indexes, sentence) => {
-  expect(settled().apply('n1', ...indexes).broken).toBe(`applied-never-back: ${sentence}`);
+])('applying entries %s violates applied-never-back (Figure 2)', (_name, indexes, explanation) => {
+  expect(settled().apply('n1', ...indexes).broken).toBe(`applied-never-back: ${explanation}`);
 });
 
 test('applying an uncommitted entry violates applied-never-back (Figure 2)', () => {
@@ -255,16 +259,16 @@ test('a commit index that decreases within an incarnation violates commit-never-
 });
 
 test('a restarted node may commit and apply again from index 1 (Figure 2: volatile state)', () => {
-  const told = settled();
-  for (const node of all) told.stop(node).start(node);
-  told.elect('n3', 2, [entry(3, 2)]).replicate(['n1'], { term: 2, entries: [entry(3, 2)] });
-  told.step('n3', { commit: 3 }).apply('n3', 1, 2, 3);
-  told.step('n1', { commit: 1 }).apply('n1', 1).step('n1', { commit: 3 }).apply('n1', 2, 3);
-  expect(told.broken).toBeUndefined();
+  const cluster = settled();
+  for (const node of all) cluster.stop(node).start(node);
+  cluster.elect('n3', 2, [entry(3, 2)]).replicate(['n1'], { term: 2, entries: [entry(3, 2)] });
+  cluster.step('n3', { commit: 3 }).apply('n3', 1, 2, 3);
+  cluster.step('n1', { commit: 1 }).apply('n1', 1).step('n1', { commit: 3 }).apply('n1', 2, 3);
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('a leader may commit older-term entries along with an entry of its own term (§5.4.2)', () => {
-  const five = new ToldCluster(5).elect('n1', 1);
+  const five = new ScriptedCluster(5).elect('n1', 1);
   five.replicate(['n2'], { term: 1, entries: logOf(1) });
   five.elect('n2', 2).replicate(['n3', 'n4'], { term: 2, entries: logOf(1, 2) });
   five.step('n2', { commit: 2 }).apply('n2', 1, 2);
@@ -272,8 +276,8 @@ test('a leader may commit older-term entries along with an entry of its own term
 });
 
 test('only the first violation of a run is reported', () => {
-  const told = new ToldCluster(3).elect('n1', 4).elect('n3', 4).step('n3', { commit: 9 });
-  expect(told.violations.map(({ invariant }) => invariant)).toEqual(['election-safety']);
+  const cluster = new ScriptedCluster(3).elect('n1', 4).elect('n3', 4).step('n3', { commit: 9 });
+  expect(cluster.violations.map(({ invariant }) => invariant)).toEqual(['election-safety']);
 });
 
 function readyOf(at: number) {

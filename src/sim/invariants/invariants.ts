@@ -2,7 +2,7 @@ import { defined } from '../../lib/assert.ts';
 import type { HardState, Input, LogChange, NodeId, Ready } from '../../raft/core/types.ts';
 import { term } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
-import type { Life, SimObserver } from '../observer.ts';
+import type { Incarnation, SimObserver } from '../observer.ts';
 import type { Violation } from '../violation.ts';
 import { makeAcknowledgedOnMajority } from './acknowledged-on-majority.ts';
 import {
@@ -12,29 +12,38 @@ import {
   makeConfiguration,
   NO_CONFIGURATION,
 } from '../../raft/core/configuration.ts';
-import { electedByQuorum, oneChangeAtATime, whoLeftLeadsNoMore } from './configuration-changes.ts';
+import {
+  checkElectedByQuorum,
+  checkOneChangeAtATime,
+  checkRemovedLeaderStepsDown,
+} from './configuration-changes.ts';
 import { makeConfirmedChanges } from './confirmed-changes.ts';
-import { acknowledgementIsOnDisk } from './acknowledgement-on-disk.ts';
-import { Committed } from './committed.ts';
+import { checkAcknowledgementOnDisk } from './acknowledgement-on-disk.ts';
+import { CommittedEntries } from './committed.ts';
 import { makeElectionSafety } from './election-safety.ts';
 import { EntryTree } from './entry-tree.ts';
-import { leaderAppendOnly } from './leader-append-only.ts';
+import { checkLeaderAppendOnly } from './leader-append-only.ts';
 import { makeLeaseExclusive } from './lease-exclusive.ts';
 import { makeLeaderCompleteness } from './leader-completeness.ts';
-import { logBounded } from './log-bounded.ts';
-import { logMatching, restoredLogMatching } from './log-matching.ts';
-import { commitNeverBack, termNeverBack } from './never-back.ts';
-import { nodeFailed } from './node-failed.ts';
+import { checkLogBounded } from './log-bounded.ts';
+import { checkLogMatching, checkRestoredLogMatching } from './log-matching.ts';
+import { checkCommitMonotonic, checkTermMonotonic } from './monotonic.ts';
+import { checkNodeStop } from './node-failed.ts';
 import { NodeView } from './node-view.ts';
 import { makeReadConfirmed } from './read-confirmed.ts';
 import { makeReadReflectsAcknowledged } from './reads.ts';
 import { CopiedDirectories } from './own-directory.ts';
 import { makeReport, type InvariantPorts } from './report.ts';
-import { appliedSafety, committedSafety } from './state-machine-safety.ts';
+import { checkApply, checkCommit } from './state-machine-safety.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
 import { makeSnapshotSafety } from './snapshots.ts';
-import { syncedFoundAgain } from './synced-found-again.ts';
-import { hardStateKept, ownVoteIsOnDisk, voteIsForCompleteLog, voteIsOnDisk } from './votes.ts';
+import { checkRecovery } from './recovery.ts';
+import {
+  checkHardState,
+  checkOwnVoteOnDisk,
+  checkVoteForUpToDateLog,
+  checkVoteOnDisk,
+} from './votes.ts';
 
 export interface Invariants extends SimObserver {
   /** The first violation, if any. */
@@ -49,25 +58,25 @@ export interface Invariants extends SimObserver {
  * @param options.initial - the initial configuration; defaults to all nodes
  * @param options.logBytesMax - the limit on a node's in-memory log; unbounded by default
  */
-export function makeInvariants(parts: {
+export function makeInvariants(options: {
   readonly sim: InvariantPorts;
   readonly nodes: readonly NodeId[];
   readonly initial?: Configuration | undefined;
   readonly logBytesMax?: number;
 }): Invariants {
-  const { initial = makeConfiguration(parts.nodes), logBytesMax = Infinity } = parts;
+  const { initial = makeConfiguration(options.nodes), logBytesMax = Infinity } = options;
   let broken: Violation | undefined;
-  const report = makeReport(parts.sim, (violation) => {
+  const report = makeReport(options.sim, (violation) => {
     broken = violation;
   });
-  const views = parts.nodes.map(
+  const views = options.nodes.map(
     (node) => new NodeView(node, initial.voters.includes(node) ? initial : NO_CONFIGURATION),
   );
   const byNode = new Map(views.map((view) => [view.node, view]));
   const of = (node: NodeId): NodeView =>
     defined(byNode.get(node), () => 'the node is in the cluster');
   const tree = new EntryTree();
-  const committed = new Committed();
+  const committed = new CommittedEntries();
   const elections = makeElectionSafety(report);
   const completeness = makeLeaderCompleteness(report, tree, views);
   const majorities = makeAcknowledgedOnMajority(report, views, committed, initial);
@@ -86,56 +95,57 @@ export function makeInvariants(parts: {
       if (input.type !== 'message') continue;
       const { message } = input;
       const from = byNode.get(input.from);
-      if (message.type === 'append-response') acknowledgementIsOnDisk(report, view, from, message);
-      else if (message.type === 'request-vote') ownVoteIsOnDisk(report, from, message);
+      if (message.type === 'append-response')
+        checkAcknowledgementOnDisk(report, view, from, message);
+      else if (message.type === 'request-vote') checkOwnVoteOnDisk(report, from, message);
       else if (message.type === 'vote-response' && view.role === 'candidate') {
-        voteIsOnDisk(report, view.node, from, message);
+        checkVoteOnDisk(report, view.node, from, message);
       }
     }
   };
   const isSoleVoter = ({ node, disk }: NodeView): boolean =>
     isSameSet(allVoters(disk.log.configuration), [node]);
-  const stepped = ({ node }: Life, inputs: readonly Input[], ready: Ready): void => {
+  const stepped = ({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void => {
     const view = of(node);
     received(view, inputs);
     rounds.received(view, inputs);
-    leaderAppendOnly(report, view, ready);
-    oneChangeAtATime(report, view, ready);
-    whoLeftLeadsNoMore(report, view, ready);
+    checkLeaderAppendOnly(report, view, ready);
+    checkOneChangeAtATime(report, view, ready);
+    checkRemovedLeaderStepsDown(report, view, ready);
     const { last, configuration } = view.log;
     if (ready.logChange !== undefined) changeLog(view, ready.logChange);
-    if (ready.entries.length > 0) logMatching(report, tree, view, ready.entries);
-    logBounded(report, view, logBytesMax);
+    if (ready.entries.length > 0) checkLogMatching(report, tree, view, ready.entries);
+    checkLogBounded(report, view, logBytesMax);
     if (ready.write !== undefined || ready.hardState !== undefined || ready.logChange) {
-      view.disk.handed(handedRecords(ready));
+      view.disk.addPending(toWalRecords(ready));
     }
     if (ready.installed !== undefined) {
       snapshots.installed(view, ready.installed, ready.logChange?.configuration);
       view.commitIndex = ready.installed.index;
       view.applied = ready.installed.index;
     }
-    voteIsForCompleteLog(report, last, view, inputs, ready);
+    checkVoteForUpToDateLog(report, last, view, inputs, ready);
     const isElected =
       ready.role === 'leader' && (view.role !== 'leader' || view.term !== ready.term);
     if (ready.term !== view.term) {
-      termNeverBack(report, view, ready);
+      checkTermMonotonic(report, view, ready);
       view.term = ready.term;
     }
     view.role = ready.role;
     if (isElected) {
       elections.elected(view);
       completeness.elected(view);
-      electedByQuorum(report, view, views);
+      checkElectedByQuorum(report, view, views);
       reads.elected(view);
       leases.elected(view);
     }
     rounds.stepped(view, ready);
     leases.stepped(view, ready);
     if (ready.commitIndex === view.commitIndex) return;
-    commitNeverBack(report, view, ready);
+    checkCommitMonotonic(report, view, ready);
     const from = view.commitIndex;
     view.commitIndex = ready.commitIndex;
-    committedSafety(report, committed, view, from);
+    checkCommit(report, committed, view, from);
     if (ready.role !== 'leader') return;
     completeness.committed(view);
     majorities.committed(view, configuration);
@@ -148,13 +158,13 @@ export function makeInvariants(parts: {
     started(incarnation, restored) {
       const view = of(incarnation.node);
       copied.started(report, incarnation.node);
-      syncedFoundAgain(report, view, restored);
+      checkRecovery(report, view, restored);
       if (isSoleVoter(view)) {
         // A sole voter leads before its term is durable, so a crash may erase that term everywhere.
         tree.forget(view.node, restored.hardState.term);
         elections.forget(view.node, restored.hardState.term);
       }
-      restoredLogMatching(report, tree, view, restored);
+      checkRestoredLogMatching(report, tree, view, restored);
       lastHard.set(incarnation.node, restored.hardState);
       view.begin(incarnation, restored);
     },
@@ -165,24 +175,26 @@ export function makeInvariants(parts: {
       machines.stopped(incarnation.node);
       changes.stopped(incarnation.node);
       const { node } = incarnation;
-      nodeFailed(report, incarnation, stop, { isDamaged: damaged.has(node) || copied.has(node) });
+      checkNodeStop(report, incarnation, stop, {
+        isDamaged: damaged.has(node) || copied.has(node),
+      });
     },
     stepped,
     written({ node }, file, end, records) {
       snapshots.written(of(node), records);
       of(node).disk.written(file, end, records);
       const last = lastHard.get(node) ?? { term: term(0), votedFor: undefined };
-      lastHard.set(node, hardStateKept(report, node, last, records));
+      lastHard.set(node, checkHardState(report, node, last, records));
     },
     synced(node, file, bytes) {
       const view = of(node);
-      snapshots.synced(view, file, bytes, parts.sim.now());
+      snapshots.synced(view, file, bytes, options.sim.now());
       const replaced = view.disk.synced(file, bytes);
       if (replaced < Infinity) majorities.replaced(view, replaced);
-      if (view.remembers()) majorities.votesAgain(view);
+      if (view.tryRejoin()) majorities.votesAgain(view);
     },
     applied({ node }, entry, applied) {
-      appliedSafety(report, committed, of(node), entry);
+      checkApply(report, committed, of(node), entry);
       if (applied !== undefined) machines.applied(node, entry, applied);
     },
     snapshot({ node }, event) {
@@ -206,7 +218,7 @@ export function makeInvariants(parts: {
       if (node === undefined) return;
       if (kind === 'bit-flipped') damaged.add(node);
       if (kind === 'directory-lost') {
-        of(node).forget();
+        of(node).loseDirectory();
         lastHard.delete(node);
       }
       if (kind === 'power-failure-while-down') of(node).disk.isCacheLost = true;
@@ -220,7 +232,7 @@ function changeLog({ log }: NodeView, { type, base, configuration }: LogChange):
 }
 
 /** Returns the records that a step passes to the WAL. */
-export function handedRecords({ hardState, logChange, entries }: Ready): WalRecords {
+export function toWalRecords({ hardState, logChange, entries }: Ready): WalRecords {
   if (logChange === undefined) return { hardState, entries };
   const { type, base, configuration } = logChange;
   return {

@@ -2,9 +2,9 @@ import { hasQuorum, isVoter } from '../../raft/core/configuration.ts';
 import type { LogPosition, NodeId } from '../../raft/core/types.ts';
 import { wouldVoteFor } from './votes.ts';
 import type { EntryTree } from './entry-tree.ts';
-import { named } from './log-view.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 interface Leadership {
   readonly node: NodeId;
@@ -19,7 +19,7 @@ interface Leadership {
  * nodes when a leader commits an older-term entry (§5.4.2, Figure 8).
  */
 export function makeLeaderCompleteness(
-  report: Report,
+  report: ReportViolation,
   tree: EntryTree,
   views: readonly NodeView[],
 ): {
@@ -33,10 +33,10 @@ export function makeLeaderCompleteness(
   const commits = new Map<number, LogPosition & { readonly node: NodeId }>();
   let newestTerm = 0;
   const lacks = (leader: Leadership, term: number, lost: LogPosition, by: NodeId): void => {
-    const sentence =
-      `${leader.node} was elected in term ${leader.term} without ${named(lost)}, ` +
+    const explanation =
+      `${leader.node} was elected in term ${leader.term} without ${formatPosition(lost)}, ` +
       `which ${by} committed in term ${term}`;
-    report('leader-completeness', by === leader.node ? [by] : [by, leader.node], sentence);
+    report('leader-completeness', by === leader.node ? [by] : [by, leader.node], explanation);
   };
   return {
     elected({ node, term, log }) {
@@ -51,7 +51,7 @@ export function makeLeaderCompleteness(
       const entry = log.at(commitIndex);
       if (entry === undefined) return;
       commits.set(term, { index: entry.index, term: entry.term, node });
-      if (entry.term < term) mustBeHeldByElectable(report, views, { node, term }, entry);
+      if (entry.term < term) checkElectableNodesHold(report, views, { node, term }, entry);
       if (newestTerm === term) return;
       for (const leader of leaderships.values()) {
         if (leader.term <= term || tree.leadsTo(leader.last, entry)) continue;
@@ -66,26 +66,26 @@ export function makeLeaderCompleteness(
  * the leader's own term, this follows from the majority that holds it. An older-term entry can be
  * on a majority and still be overwritten (Raft §5.4.2, Figure 8).
  */
-function mustBeHeldByElectable(
-  report: Report,
+function checkElectableNodesHold(
+  report: ReportViolation,
   views: readonly NodeView[],
   leader: { readonly node: NodeId; readonly term: number },
   committed: LogPosition,
 ): void {
-  for (const { node, disk, isForgetful } of views) {
-    if (isForgetful || disk.holds(committed)) continue;
+  for (const { node, disk, hasLostDirectory } of views) {
+    if (hasLostDirectory || disk.holds(committed)) continue;
     // The node would campaign with the log and the configuration on its disk (§6).
     const { last, configuration } = disk;
     const voters = views
-      .filter((voter) => !voter.isForgetful && wouldVoteFor(last, voter.disk.last))
+      .filter((voter) => !voter.hasLostDirectory && wouldVoteFor(last, voter.disk.last))
       .map((voter) => voter.node);
     if (configuration === undefined || !isVoter(configuration, node)) continue;
     if (!hasQuorum(configuration, (voter) => voters.includes(voter))) continue;
     const names = voters.filter((voter) => isVoter(configuration, voter)).join(', ');
-    const sentence =
-      `${leader.node}, leader of term ${leader.term}, committed ${named(committed)}, but ${node}, ` +
-      `which lacks it and whose log ends with ${named(last)}, could be elected by ${names}`;
-    report('leader-completeness', [leader.node, node], sentence);
+    const explanation =
+      `${leader.node}, leader of term ${leader.term}, committed ${formatPosition(committed)}, but ${node}, ` +
+      `which lacks it and whose log ends with ${formatPosition(last)}, could be elected by ${names}`;
+    report('leader-completeness', [leader.node, node], explanation);
     return;
   }
 }

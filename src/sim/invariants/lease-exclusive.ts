@@ -1,12 +1,12 @@
 import type { NodeId, Ready } from '../../raft/core/types.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * Checks that no other leader is elected while a lease is held (thesis §6.4.1). The check runs
  * whenever a lease serves a read, whether or not that read happens to miss a write.
  */
-export function makeLeaseExclusive(report: Report): {
+export function makeLeaseExclusive(report: ReportViolation): {
   elected(view: Pick<NodeView, 'node' | 'term'>): void;
   /** Called with the output of a step and the view after it. */
   stepped(view: Pick<NodeView, 'node' | 'term' | 'role'>, ready: Ready): void;
@@ -25,10 +25,10 @@ export function makeLeaseExclusive(report: Report): {
         reads.some(({ leaseEndNs }) => leaseEndNs !== undefined) ||
         messages.some(({ message }) => message.type === 'read-index-response' && message.lease);
       if (!isServing) return;
-      const sentence =
+      const explanation =
         `${node} served a read by its lease as leader of term ${term}, ` +
         `though ${elected} was elected in term ${electedTerm}`;
-      report('lease-exclusive', elected === undefined ? [node] : [node, elected], sentence);
+      report('lease-exclusive', elected === undefined ? [node] : [node, elected], explanation);
     },
   };
 }

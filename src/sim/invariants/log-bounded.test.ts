@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { makeInvariants } from './invariants.ts';
 import { logBytesMax } from './log-bounded.ts';
 import { LogView } from './log-view.ts';
-import { entry, logOf, ToldCluster } from './testing/told-cluster.ts';
+import { entry, logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { logIndex, term } from '../../raft/core/types.ts';
@@ -10,13 +10,15 @@ import { logIndex, term } from '../../raft/core/types.ts';
 const long = (index: number): ReturnType<typeof entry> => entry(index, 1, 'x'.repeat(50));
 
 test('committed entries beyond the in-memory limit violate log-bounded (§7)', () => {
-  const told = new ToldCluster(1, (parts) => makeInvariants({ ...parts, logBytesMax: 120 }));
-  told
+  const cluster = new ScriptedCluster(1, (options) =>
+    makeInvariants({ ...options, logBytesMax: 120 }),
+  );
+  cluster
     .elect('n1', 1, [long(1)])
     .step('n1', { entries: [long(2), long(3)] })
     .sync('n1');
-  expect(told.step('n1', { commit: 2 }).broken).toBeUndefined();
-  expect(told.step('n1', { commit: 3 }).step('n1', {}).broken).toBe(
+  expect(cluster.step('n1', { commit: 2 }).broken).toBeUndefined();
+  expect(cluster.step('n1', { commit: 3 }).step('n1', {}).broken).toBe(
     'log-bounded: n1 has 150 bytes of its log in memory, committed entries 1 to 3, but the limit is 120',
   );
 });

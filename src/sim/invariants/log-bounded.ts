@@ -1,19 +1,19 @@
 import type { SnapshotSettings } from '../../raft/driver/snapshots.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * The allowed multiple of the configured log size: four times while a snapshot is sent, so that the
  * receiver can continue after it, plus the growth until the next snapshot.
  */
-const KEPT = 6;
+const SIZE_FACTOR = 6;
 /** The allowance for entries that arrive while a snapshot is written. */
 const ALLOWED_BYTES = 1024 * 1024;
 
 /** Returns the byte limit of an in-memory log, or Infinity if only entries are limited. */
 export function logBytesMax(settings: SnapshotSettings | undefined): number {
   const { thresholdBytes = Infinity, trailingBytes = Infinity } = settings ?? {};
-  return KEPT * (thresholdBytes + trailingBytes) + ALLOWED_BYTES;
+  return SIZE_FACTOR * (thresholdBytes + trailingBytes) + ALLOWED_BYTES;
 }
 
 /**
@@ -21,16 +21,16 @@ export function logBytesMax(settings: SnapshotSettings | undefined): number {
  * §7). Uncommitted entries do not count, since they cannot be compacted and their clients are
  * waiting.
  */
-export function logBounded(
-  report: Report,
+export function checkLogBounded(
+  report: ReportViolation,
   { node, log, commitIndex }: NodeView,
   bytesMax: number,
 ): void {
   if (log.bytes <= bytesMax) return;
   const bytes = log.bytesUpTo(commitIndex);
   if (bytes <= bytesMax) return;
-  const sentence =
+  const explanation =
     `${node} has ${bytes} bytes of its log in memory, committed entries ${log.base.index + 1} ` +
     `to ${commitIndex}, but the limit is ${bytesMax}`;
-  report('log-bounded', [node], sentence);
+  report('log-bounded', [node], explanation);
 }

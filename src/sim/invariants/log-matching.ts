@@ -1,9 +1,9 @@
-import type { Restored } from '../../raft/core/core.ts';
+import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry } from '../../raft/core/types.ts';
 import type { EntryTree, KnownEntry } from './entry-tree.ts';
-import { named } from './log-view.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * Checks that two logs with an entry of the same index and term are equal up to that entry (Raft
@@ -12,8 +12,8 @@ import type { Report } from './report.ts';
  *
  * @param view - its log is updated with the entries
  */
-export function logMatching(
-  report: Report,
+export function checkLogMatching(
+  report: ReportViolation,
   tree: EntryTree,
   view: NodeView,
   entries: readonly Entry[],
@@ -22,33 +22,33 @@ export function logMatching(
   for (const entry of entries) {
     const previousTerm = log.termAt(entry.index - 1);
     if (previousTerm === undefined) {
-      const sentence = `${node} appended ${named(entry)}, but its log ends at index ${log.lastIndex}`;
-      report('log-matching', [node], sentence);
+      const explanation = `${node} appended ${formatPosition(entry)}, but its log ends at index ${log.lastIndex}`;
+      report('log-matching', [node], explanation);
       return;
     }
     const known = tree.learn(node, entry, previousTerm);
-    if (known !== undefined) agrees(report, view, entry, previousTerm, known);
+    if (known !== undefined) checkSameEntry(report, view, entry, previousTerm, known);
     log.put(entry);
   }
 }
 
 /** Checks log matching for a log that a node recovered from disk. */
-export function restoredLogMatching(
-  report: Report,
+export function checkRestoredLogMatching(
+  report: ReportViolation,
   tree: EntryTree,
   view: NodeView,
-  { base, entries }: Restored,
+  { base, entries }: RestoredState,
 ): void {
   let previousTerm: number = base.term;
   for (const entry of entries) {
     const known = tree.learn(view.node, entry, previousTerm);
-    if (known !== undefined) agrees(report, view, entry, previousTerm, known);
+    if (known !== undefined) checkSameEntry(report, view, entry, previousTerm, known);
     previousTerm = entry.term;
   }
 }
 
-function agrees(
-  report: Report,
+function checkSameEntry(
+  report: ReportViolation,
   { node }: NodeView,
   entry: Entry,
   previousTerm: number,
@@ -56,13 +56,13 @@ function agrees(
 ): void {
   const nodes = node === known.node ? [node] : [known.node, node];
   if (previousTerm !== known.previousTerm) {
-    const sentence =
-      `${named(entry)} follows an entry of term ${previousTerm} at ${node}, but one of term ` +
+    const explanation =
+      `${formatPosition(entry)} follows an entry of term ${previousTerm} at ${node}, but one of term ` +
       `${known.previousTerm} at ${known.node}`;
-    report('log-matching', nodes, sentence);
+    report('log-matching', nodes, explanation);
   } else if (!isSameEntry(entry, known.entry)) {
-    const sentence = `${named(entry)} has different content at ${node} and at ${known.node}`;
-    report('log-matching', nodes, sentence);
+    const explanation = `${formatPosition(entry)} has different content at ${node} and at ${known.node}`;
+    report('log-matching', nodes, explanation);
   }
 }
 

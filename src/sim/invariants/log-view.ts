@@ -141,6 +141,6 @@ function bytesOf(entries: readonly Entry[]): number {
 }
 
 /** Formats a position as `entry 7 of term 3`. */
-export function named({ index, term }: LogPosition): string {
+export function formatPosition({ index, term }: LogPosition): string {
   return `entry ${index} of term ${term}`;
 }

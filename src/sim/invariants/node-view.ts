@@ -1,6 +1,6 @@
-import type { Restored } from '../../raft/core/core.ts';
+import type { RestoredState } from '../../raft/core/core.ts';
 import type { LogPosition, NodeId, Role } from '../../raft/core/types.ts';
-import type { Life } from '../observer.ts';
+import type { Incarnation } from '../observer.ts';
 import type { Configuration } from '../../raft/core/configuration.ts';
 import { DiskView } from './disk-view.ts';
 import { LogView } from './log-view.ts';
@@ -33,18 +33,18 @@ export class NodeView {
   }
 
   /** Records that the node lost its directory. */
-  forget(): void {
+  loseDirectory(): void {
     this.#lost = [...this.#lost, this.disk];
     this.disk = new DiskView(this.#first);
   }
 
-  get isForgetful(): boolean {
+  get hasLostDirectory(): boolean {
     return this.#lost.length > 0;
   }
 
   /** Drops the lost disks once the node may vote again, and returns whether it just did. */
-  remembers(): boolean {
-    if (!this.isForgetful || !this.disk.isSettled) return false;
+  tryRejoin(): boolean {
+    if (!this.hasLostDirectory || !this.disk.isSettled) return false;
     this.#lost = [];
     return true;
   }
@@ -62,8 +62,8 @@ export class NodeView {
   }
 
   begin(
-    incarnation: Life,
-    { hardState, base, configuration, entries, snapshot = base }: Restored,
+    incarnation: Incarnation,
+    { hardState, base, configuration, entries, snapshot = base }: RestoredState,
   ): void {
     this.incarnation = incarnation.number;
     this.role = 'follower';

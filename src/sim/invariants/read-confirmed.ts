@@ -1,7 +1,7 @@
 import { allVoters, hasQuorum } from '../../raft/core/configuration.ts';
 import type { Input, NodeId, Ready, RequestId } from '../../raft/core/types.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * Checks that a leader confirms a linearizable read only after a majority, including itself, has
@@ -11,7 +11,7 @@ import type { Report } from './report.ts';
  * covered by `lease-exclusive`.
  */
 export function makeReadConfirmed(
-  report: Report,
+  report: ReportViolation,
   views: readonly NodeView[],
 ): {
   /** Called with the inputs of a step. */
@@ -25,11 +25,11 @@ export function makeReadConfirmed(
   /** The step in which each node last heard from the single leader (§5.2) of each term. */
   const heard = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
   /** The steps in which each node received its reads and sent its read index requests. */
-  const came = new Map(views.map(({ node }) => [node, new Map<RequestId, number>()]));
-  const asked = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
+  const arrivalSteps = new Map(views.map(({ node }) => [node, new Map<RequestId, number>()]));
+  const requestSteps = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
   /** The step that sent the newest read index request answered in the current step. */
   let answeredAt = 0;
-  const mustBeHeard = (
+  const checkHeardByQuorum = (
     { node, term, log }: NodeView,
     since: number,
     where: { readonly reader: NodeId },
@@ -41,32 +41,35 @@ export function makeReadConfirmed(
     const all = allVoters(configuration);
     const names = all.filter(hasHeard).join(', ');
     const of = where.reader === node ? '' : ` of ${where.reader}`;
-    const sentence =
+    const explanation =
       `${node} confirmed a linearizable read${of} as leader of term ${term}, but only ` +
       `${names} (of ${all.length} voters) heard from it after the read arrived`;
-    report('read-confirmed', [node], sentence);
+    report('read-confirmed', [node], explanation);
   };
   const leaderStepped = (view: NodeView, { reads, messages }: Ready): void => {
     for (const { id, leaseEndNs } of reads) {
       if (leaseEndNs !== undefined) continue;
-      mustBeHeard(view, came.get(view.node)?.get(id) ?? Infinity, { reader: view.node });
+      checkHeardByQuorum(view, arrivalSteps.get(view.node)?.get(id) ?? Infinity, {
+        reader: view.node,
+      });
     }
     for (const { to, message } of messages) {
       if (message.type !== 'read-index-response' || message.lease) continue;
-      const since = message.readIndex === undefined ? undefined : asked.get(to)?.get(message.ask);
+      const since =
+        message.readIndex === undefined ? undefined : requestSteps.get(to)?.get(message.ask);
       // A request from an earlier incarnation has no recorded send time, and its response is
       // ignored.
-      if (since !== undefined) mustBeHeard(view, since, { reader: to });
+      if (since !== undefined) checkHeardByQuorum(view, since, { reader: to });
     }
   };
   const followerStepped = ({ node }: NodeView, { reads, messages }: Ready): void => {
     for (const { id } of reads) {
-      if ((came.get(node)?.get(id) ?? Infinity) <= answeredAt) continue;
-      const sentence = `${node} served a read with a read index that it had requested before the read arrived`;
-      report('read-confirmed', [node], sentence);
+      if ((arrivalSteps.get(node)?.get(id) ?? Infinity) <= answeredAt) continue;
+      const explanation = `${node} served a read with a read index that it had requested before the read arrived`;
+      report('read-confirmed', [node], explanation);
     }
     for (const { message } of messages) {
-      if (message.type === 'read-index') asked.get(node)?.set(message.ask, steps);
+      if (message.type === 'read-index') requestSteps.get(node)?.set(message.ask, steps);
     }
   };
   return {
@@ -74,11 +77,11 @@ export function makeReadConfirmed(
       steps += 1;
       answeredAt = 0;
       for (const input of inputs) {
-        if (input.type === 'read') came.get(node)?.set(input.id, steps);
+        if (input.type === 'read') arrivalSteps.get(node)?.set(input.id, steps);
         if (input.type !== 'message') continue;
         const { message } = input;
         if (message.type === 'read-index-response') {
-          answeredAt = Math.max(answeredAt, asked.get(node)?.get(message.ask) ?? 0);
+          answeredAt = Math.max(answeredAt, requestSteps.get(node)?.get(message.ask) ?? 0);
         }
         if (message.type !== 'append-entries') continue;
         // The append counts as heard regardless of the step's other inputs, since the node may
@@ -89,13 +92,13 @@ export function makeReadConfirmed(
     stepped(view, ready) {
       if (view.role === 'leader') leaderStepped(view, ready);
       else followerStepped(view, ready);
-      const reads = came.get(view.node);
+      const reads = arrivalSteps.get(view.node);
       for (const id of ready.refusedReads) reads?.delete(id);
       for (const { id } of ready.reads) reads?.delete(id);
     },
     stopped(node) {
-      came.get(node)?.clear();
-      asked.get(node)?.clear();
+      arrivalSteps.get(node)?.clear();
+      requestSteps.get(node)?.clear();
     },
   };
 }

@@ -1,14 +1,14 @@
 import type { NodeId } from '../../raft/core/types.ts';
-import type { Answer, Request, ServedBy } from '../../raft/driver/requests.ts';
+import type { StoreResponse, Request, ServedBy } from '../../raft/driver/requests.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /** A pending request. For a linearizable read, it records what the read must reflect. */
-type Asked = 'command' | 'something else' | LinearizableRead;
+type PendingRequest = 'command' | 'something else' | LinearizableRead;
 
 interface LinearizableRead {
-  readonly toldIndex: number;
-  readonly toldBy: NodeId | undefined;
+  readonly acknowledgedIndex: number;
+  readonly acknowledgedBy: NodeId | undefined;
   readonly electedTerm: number;
   readonly elected: NodeId | undefined;
 }
@@ -25,22 +25,22 @@ interface LinearizableRead {
  * A leader must also not serve a read in a term that ended before the read arrived: a quorum has
  * voted in a later term, so no round can confirm the read.
  */
-export function makeReadReflectsAcknowledged(report: Report): {
+export function makeReadReflectsAcknowledged(report: ReportViolation): {
   elected(view: Pick<NodeView, 'node' | 'term'>): void;
   submitted(node: NodeId, request: number, what: Request): void;
   /** Returns the index that the response reveals to the client, or 0 if none. */
-  answered(node: NodeId, request: number, answer: Answer): number;
+  answered(node: NodeId, request: number, answer: StoreResponse): number;
   /** Discards the pending requests of a stopped node. */
   stopped(node: NodeId): void;
 } {
-  let [toldIndex, electedTerm] = [0, 0];
-  let toldBy: NodeId | undefined;
+  let [acknowledgedIndex, electedTerm] = [0, 0];
+  let acknowledgedBy: NodeId | undefined;
   let elected: NodeId | undefined;
-  const open = new Map<NodeId, Map<number, Asked>>();
-  const openAt = (node: NodeId): Map<number, Asked> => {
+  const open = new Map<NodeId, Map<number, PendingRequest>>();
+  const openAt = (node: NodeId): Map<number, PendingRequest> => {
     const found = open.get(node);
     if (found !== undefined) return found;
-    const created = new Map<number, Asked>();
+    const created = new Map<number, PendingRequest>();
     open.set(node, created);
     return created;
   };
@@ -54,19 +54,19 @@ export function makeReadReflectsAcknowledged(report: Report): {
       if (what.type === 'command') openAt(node).set(request, 'command');
       else if (what.type === 'transfer' || what.consistency === 'stale') {
         openAt(node).set(request, 'something else');
-      } else openAt(node).set(request, { toldIndex, toldBy, electedTerm, elected });
+      } else openAt(node).set(request, { acknowledgedIndex, acknowledgedBy, electedTerm, elected });
     },
     answered(node, request, answer) {
-      const asked = open.get(node);
-      const one = asked?.get(request);
-      if (asked === undefined || one === undefined) return 0;
-      asked.delete(request);
+      const pending = open.get(node);
+      const one = pending?.get(request);
+      if (pending === undefined || one === undefined) return 0;
+      pending.delete(request);
       if (answer.type !== 'ok' || one === 'something else') return 0;
       const { appliedIndex } = answer;
-      if (one !== 'command') mustReflect(report, node, one, answer);
-      if (appliedIndex > toldIndex) {
-        toldIndex = appliedIndex;
-        toldBy = node;
+      if (one !== 'command') checkReadIsFresh(report, node, one, answer);
+      if (appliedIndex > acknowledgedIndex) {
+        acknowledgedIndex = appliedIndex;
+        acknowledgedBy = node;
       }
       return appliedIndex;
     },
@@ -76,23 +76,23 @@ export function makeReadReflectsAcknowledged(report: Report): {
   };
 }
 
-function mustReflect(
-  report: Report,
+function checkReadIsFresh(
+  report: ReportViolation,
   node: NodeId,
-  { toldIndex, toldBy, electedTerm, elected }: LinearizableRead,
+  { acknowledgedIndex, acknowledgedBy, electedTerm, elected }: LinearizableRead,
   { appliedIndex, servedBy, term }: ServedBy,
 ): void {
   const nodes = node === servedBy ? [node] : [servedBy, node];
-  if (appliedIndex < toldIndex) {
-    const sentence =
+  if (appliedIndex < acknowledgedIndex) {
+    const explanation =
       `a linearizable read at ${node} was served by ${servedBy} in term ${term} from a state ` +
-      `up to index ${appliedIndex}, though ${toldBy} had acknowledged index ${toldIndex} ` +
+      `up to index ${appliedIndex}, though ${acknowledgedBy} had acknowledged index ${acknowledgedIndex} ` +
       'before the read began';
-    report('read-reflects-acknowledged', nodes, sentence);
+    report('read-reflects-acknowledged', nodes, explanation);
   } else if (term < electedTerm) {
-    const sentence =
+    const explanation =
       `a linearizable read at ${node} was served by ${servedBy} in term ${term}, ` +
       `though ${elected} was elected in term ${electedTerm} before the read began`;
-    report('read-reflects-acknowledged', nodes, sentence);
+    report('read-reflects-acknowledged', nodes, explanation);
   }
 }

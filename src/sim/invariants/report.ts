@@ -178,7 +178,7 @@ export const INVARIANTS: Readonly<
 };
 
 /** Reports a violated invariant with the nodes involved and an explanation. */
-export type Report = (
+export type ReportViolation = (
   invariant: InvariantName,
   nodes: readonly NodeId[],
   explanation: string,
@@ -194,16 +194,16 @@ export interface InvariantPorts {
 
 /** Creates a reporter that ends the run at the first violation and ignores its consequences. */
 export function makeReport(
-  stage: InvariantPorts,
+  sim: InvariantPorts,
   onBroken: (violation: Violation) => void,
-): Report {
+): ReportViolation {
   let hasBroken = false;
   return (invariant, nodes, sentence) => {
     if (hasBroken) return;
     hasBroken = true;
     const { section } = INVARIANTS[invariant];
-    const violation: Violation = { invariant, section, sentence, atNs: stage.now(), nodes };
+    const violation: Violation = { invariant, section, sentence, atNs: sim.now(), nodes };
     onBroken(violation);
-    stage.fail(new ViolationError(violation));
+    sim.fail(new ViolationError(violation));
   };
 }

@@ -1,26 +1,30 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../../raft/core/types.ts';
-import { logOf, ToldCluster } from './testing/told-cluster.ts';
+import { logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
 
 /** Reports that n2 received a damaged snapshot. */
-function damaged(told: ToldCluster): void {
+function damaged(cluster: ScriptedCluster): void {
   const [last] = logOf(1);
   if (last === undefined) throw new Error('the log has an entry');
-  told.observer.snapshot(told.lifeOf('n2'), { type: 'damaged', last, why: 'wrong checksum' });
+  cluster.observer.snapshot(cluster.incarnationOf('n2'), {
+    type: 'damaged',
+    last,
+    why: 'wrong checksum',
+  });
 }
 
 test('receiving a damaged snapshot without any disk damage violates sent-snapshot-is-whole (§7)', () => {
-  const told = new ToldCluster(3);
-  damaged(told);
-  expect(told.broken).toBe(
+  const cluster = new ScriptedCluster(3);
+  damaged(cluster);
+  expect(cluster.broken).toBe(
     'sent-snapshot-is-whole: n2 received a damaged snapshot up to entry 1 of term 1, though ' +
       'no disk was damaged (wrong checksum)',
   );
 });
 
 test("receiving a damaged snapshot is no violation if any node's disk was damaged", () => {
-  const told = new ToldCluster(3);
-  told.observer.happened({ kind: 'bit-flipped', node: nodeId('n1') });
-  damaged(told);
-  expect(told.broken).toBeUndefined();
+  const cluster = new ScriptedCluster(3);
+  cluster.observer.happened({ kind: 'bit-flipped', node: nodeId('n1') });
+  damaged(cluster);
+  expect(cluster.broken).toBeUndefined();
 });

@@ -4,14 +4,18 @@ import { type Configuration, members } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { LogPosition, NodeId } from '../../raft/core/types.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
-import { isPart, positionOf, snapshotName } from '../../raft/driver/snapshot-format.ts';
+import {
+  isPartialSnapshotName,
+  parseSnapshotName,
+  snapshotName,
+} from '../../raft/driver/snapshot-format.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { StateMachine } from '../../raft/kv/state-machine.ts';
 import { hasSameMembers } from '../same-members.ts';
-import type { Committed } from './committed.ts';
-import { named } from './log-view.ts';
+import type { CommittedEntries } from './committed.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /** Whether a fault damaged this node's disk, and whether one damaged any disk. */
 interface DamagedDisks {
@@ -25,8 +29,8 @@ interface DamagedDisks {
  * its newest snapshot.
  */
 export function makeSnapshotSafety(
-  report: Report,
-  committed: Committed,
+  report: ReportViolation,
+  committed: CommittedEntries,
   initial: Configuration,
 ): {
   /** Called when the first `bytes` of a file are durable under its name. */
@@ -38,38 +42,38 @@ export function makeSnapshotSafety(
 } {
   /** The digest of the state at each index, from the first node that reported it. */
   const states = new Map<number, { readonly node: NodeId; readonly digest: string }>();
-  const mustBeCommitted = ({ node }: NodeView, last: LogPosition, does: string): void => {
+  const checkCommitted = ({ node }: NodeView, last: LogPosition, does: string): void => {
     const known = committed.at(last.index);
     if (last.index === 0 || known?.term === last.term) return;
-    const there = known === undefined ? 'no entry' : named(known);
-    const sentence = `${node} ${does} a snapshot up to ${named(last)}, where ${there} is committed`;
-    report('snapshot-of-committed', [node], sentence);
+    const there = known === undefined ? 'no entry' : formatPosition(known);
+    const explanation = `${node} ${does} a snapshot up to ${formatPosition(last)}, where ${there} is committed`;
+    report('snapshot-of-committed', [node], explanation);
   };
-  const mustBeTheState = ({ node }: NodeView, last: LogPosition, machine: StateMachine): void => {
-    const digest = digestOf(machine);
+  const checkState = ({ node }: NodeView, last: LogPosition, machine: StateMachine): void => {
+    const digest = digestState(machine);
     const known = states.get(last.index);
     if (known === undefined) states.set(last.index, { node, digest });
     if (known === undefined || known.digest === digest) return;
-    const sentence =
-      `the state of ${node} up to ${named(last)} is ${digest}, ` +
+    const explanation =
+      `the state of ${node} up to ${formatPosition(last)} is ${digest}, ` +
       `but that of ${known.node} was ${known.digest}`;
-    report('snapshot-is-the-state', node === known.node ? [node] : [known.node, node], sentence);
+    report('snapshot-is-the-state', node === known.node ? [node] : [known.node, node], explanation);
   };
   return {
     synced(view, file, bytes, atNs) {
-      if (bytes === 0 && isPart(file)) view.disk.partGone(atNs);
-      const last = positionOf(file);
+      if (bytes === 0 && isPartialSnapshotName(file)) view.disk.partGone(atNs);
+      const last = parseSnapshotName(file);
       if (last === undefined) return;
-      if (view.disk.snapshotSynced(file, last, bytes, atNs)) mustBeCommitted(view, last, 'has');
+      if (view.disk.snapshotSynced(file, last, bytes, atNs)) checkCommitted(view, last, 'has');
     },
     written({ node, disk }, records) {
       for (const { base } of records) {
         const held = disk.snapshot?.index ?? 0;
         if (base === undefined || base.index <= held) continue;
-        const sentence =
-          `${node} compacts its log up to ${named(base)}, but its disk has ` +
+        const explanation =
+          `${node} compacts its log up to ${formatPosition(base)}, but its disk has ` +
           `${held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`}`;
-        report('compacted-behind-snapshot', [node], sentence);
+        report('compacted-behind-snapshot', [node], explanation);
       }
     },
     happened(view, event, { isDamaged, isAnyDamaged }) {
@@ -78,28 +82,29 @@ export function makeSnapshotSafety(
           const newest = view.disk.snapshot;
           const { last, machine } = event;
           if (last !== undefined) {
-            mustBeTheState(view, last, machine);
+            checkState(view, last, machine);
             // A snapshot that survived a power failure is durable, even if no sync was reported for
             // its name.
             if (view.disk.isCacheLost && view.disk.snapshotSynced(snapshotName(last), last, 1)) {
-              mustBeCommitted(view, last, 'starts from');
+              checkCommitted(view, last, 'starts from');
             }
           }
           if (newest === undefined || isDamaged || (last?.index ?? 0) >= newest.index) return;
-          const found = last === undefined ? 'no snapshot' : `a snapshot up to ${named(last)}`;
-          const sentence = `${view.node} started from ${found}, but its disk has one up to ${named(newest)}`;
-          return report('snapshot-found-again', [view.node], sentence);
+          const found =
+            last === undefined ? 'no snapshot' : `a snapshot up to ${formatPosition(last)}`;
+          const explanation = `${view.node} started from ${found}, but its disk has one up to ${formatPosition(newest)}`;
+          return report('snapshot-found-again', [view.node], explanation);
         }
         case 'damaged': {
           if (isAnyDamaged) return;
-          const sentence =
-            `${view.node} received a damaged snapshot up to ${named(event.last)}, though no ` +
+          const explanation =
+            `${view.node} received a damaged snapshot up to ${formatPosition(event.last)}, though no ` +
             `disk was damaged (${event.why})`;
-          return report('sent-snapshot-is-whole', [view.node], sentence);
+          return report('sent-snapshot-is-whole', [view.node], explanation);
         }
         case 'begun':
         case 'installed':
-          return mustBeTheState(view, event.last, event.machine);
+          return checkState(view, event.last, event.machine);
         case 'taken':
         case 'abandoned':
         case 'sent':
@@ -111,21 +116,21 @@ export function makeSnapshotSafety(
       }
     },
     installed(view, last, configuration) {
-      mustBeCommitted(view, last, 'installs');
+      checkCommitted(view, last, 'installs');
       // A snapshot with an outdated membership yields a different quorum (openraft#1808).
       const inForce = configurationAt(committed, last.index, initial);
       if (configuration !== undefined && hasSameMembers(configuration, inForce)) return;
       const names = configuration === undefined ? 'no members' : members(configuration).join(' ');
-      const sentence =
-        `${view.node} installs a snapshot up to ${named(last)} with ${names}, but the members ` +
+      const explanation =
+        `${view.node} installs a snapshot up to ${formatPosition(last)} with ${names}, but the members ` +
         `at that index are ${members(inForce).join(' ')}`;
-      report('snapshot-is-the-state', [view.node], sentence);
+      report('snapshot-is-the-state', [view.node], explanation);
     },
   };
 }
 
 function configurationAt(
-  committed: Committed,
+  committed: CommittedEntries,
   index: number,
   initial: Configuration,
 ): Configuration {
@@ -137,13 +142,13 @@ function configurationAt(
 }
 
 /** Equal states serialize to equal bytes, so a checksum identifies the state. */
-function digestOf(machine: StateMachine): string {
+function digestState(machine: StateMachine): string {
   using frozen = machine.freeze();
   let [checksum, bytes] = [0, 0];
   for (;;) {
-    const piece = frozen.next(65_536);
-    if (piece === undefined) return `${bytes} bytes with checksum ${checksum.toString(16)}`;
-    bytes += piece.length;
-    checksum = (Math.imul(checksum, 31) + crc32c(piece)) >>> 0;
+    const chunk = frozen.next(65_536);
+    if (chunk === undefined) return `${bytes} bytes with checksum ${checksum.toString(16)}`;
+    bytes += chunk.length;
+    checksum = (Math.imul(checksum, 31) + crc32c(chunk)) >>> 0;
   }
 }

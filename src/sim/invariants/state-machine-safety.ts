@@ -1,8 +1,8 @@
 import type { Entry } from '../../raft/core/types.ts';
-import type { Committed } from './committed.ts';
-import { named } from './log-view.ts';
+import type { CommittedEntries } from './committed.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /**
  * Checks that all nodes commit the same entry at each index (Raft §5.4.3, Figure 3), and that only
@@ -10,33 +10,33 @@ import type { Report } from './report.ts';
  *
  * @param from - the node's previous commit index
  */
-export function committedSafety(
-  report: Report,
-  committed: Committed,
+export function checkCommit(
+  report: ReportViolation,
+  committed: CommittedEntries,
   { node, role, term, log, commitIndex }: NodeView,
   from: number,
 ): void {
   for (let index = from + 1; index <= commitIndex; index++) {
     const entry = log.at(index);
     if (entry === undefined) {
-      const sentence =
+      const explanation =
         `${node} committed up to index ${commitIndex} in term ${term}, ` +
         `but its log ends at index ${log.lastIndex}`;
-      report('state-machine-safety', [node], sentence);
+      report('state-machine-safety', [node], explanation);
       return;
     }
     const before = committed.add(node, entry);
     if (before === undefined && role !== 'leader') {
-      const sentence = `${node} committed ${named(entry)} in term ${term}, which no leader has committed`;
-      report('committed-by-leader', [node], sentence);
+      const explanation = `${node} committed ${formatPosition(entry)} in term ${term}, which no leader has committed`;
+      report('committed-by-leader', [node], explanation);
       return;
     }
     if (before === undefined || before.term === entry.term) continue;
     const other = committed.by(index) ?? node;
-    const sentence =
-      `${node} committed ${named(entry)} in term ${term}, ` +
-      `where ${other} had committed ${named(before)}`;
-    report('state-machine-safety', other === node ? [node] : [other, node], sentence);
+    const explanation =
+      `${node} committed ${formatPosition(entry)} in term ${term}, ` +
+      `where ${other} had committed ${formatPosition(before)}`;
+    report('state-machine-safety', other === node ? [node] : [other, node], explanation);
     return;
   }
 }
@@ -46,9 +46,9 @@ export function committedSafety(
  * Within an incarnation, it must apply entries in order, once each, and only after they are
  * committed.
  */
-export function appliedSafety(
-  report: Report,
-  committed: Committed,
+export function checkApply(
+  report: ReportViolation,
+  committed: CommittedEntries,
   view: NodeView,
   entry: Entry,
 ): void {
@@ -57,22 +57,22 @@ export function appliedSafety(
   if (entry.index !== applied + 1) {
     const order =
       entry.index <= applied ? 'repeated or out of order' : 'skipping the entries in between';
-    const sentence = `${node} applied ${named(entry)} after index ${applied}, ${order}`;
-    report('applied-never-back', [node], sentence);
+    const explanation = `${node} applied ${formatPosition(entry)} after index ${applied}, ${order}`;
+    report('applied-never-back', [node], explanation);
   } else if (entry.index > commitIndex) {
-    const sentence = `${node} applied ${named(entry)}, but its commit index is ${commitIndex}`;
-    report('applied-never-back', [node], sentence);
+    const explanation = `${node} applied ${formatPosition(entry)}, but its commit index is ${commitIndex}`;
+    report('applied-never-back', [node], explanation);
   } else if (log.at(entry.index) !== entry) {
     const there = log.termAt(entry.index);
-    const sentence =
-      `${node} applied ${named(entry)}, but its log has ` +
+    const explanation =
+      `${node} applied ${formatPosition(entry)}, but its log has ` +
       `${there === undefined ? 'nothing' : `an entry of term ${there}`} at that index`;
-    report('state-machine-safety', [node], sentence);
+    report('state-machine-safety', [node], explanation);
   } else {
     const before = committed.at(entry.index);
     if (before === undefined || before.term === entry.term) return;
     const other = committed.by(entry.index) ?? node;
-    const sentence = `${node} applied ${named(entry)}, where ${other} had committed ${named(before)}`;
-    report('state-machine-safety', other === node ? [node] : [other, node], sentence);
+    const explanation = `${node} applied ${formatPosition(entry)}, where ${other} had committed ${formatPosition(before)}`;
+    report('state-machine-safety', other === node ? [node] : [other, node], explanation);
   }
 }

@@ -1,19 +1,19 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Entry, NodeId } from '../../raft/core/types.ts';
-import type { Answer, Request, SessionNumber } from '../../raft/driver/requests.ts';
+import type { StoreResponse, Request, SessionNumber } from '../../raft/driver/requests.ts';
 import type { Result } from '../../raft/kv/result.ts';
-import type { Applied } from '../../raft/kv/state-machine.ts';
+import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped, type StampedCommand } from '../../raft/kv/stamped-command.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 /** The first application of an entry in the cluster. */
-interface First {
+interface FirstApplication {
   readonly node: NodeId;
-  readonly applied: Applied;
+  readonly applied: ApplyOutcome;
 }
 
 /** The index, node and result of a session write that took effect. */
-interface Effect {
+interface SessionEffect {
   readonly index: number;
   readonly node: NodeId;
   readonly result: Result;
@@ -24,97 +24,105 @@ interface Effect {
  * (thesis §6.3), and that locks have one holder and increasing tokens. The last two checks run only
  * on an entry's first application, since the first check covers the other nodes.
  */
-export function makeStateMachineInvariants(report: Report): {
-  applied(node: NodeId, entry: Entry, applied: Applied): void;
+export function makeStateMachineInvariants(report: ReportViolation): {
+  applied(node: NodeId, entry: Entry, applied: ApplyOutcome): void;
   submitted(node: NodeId, request: number, what: Request): void;
-  answered(node: NodeId, request: number, answer: Answer): void;
+  answered(node: NodeId, request: number, answer: StoreResponse): void;
   /** Discards the pending requests of a stopped node. */
   stopped(node: NodeId): void;
 } {
-  const firsts = new Map<number, First>();
-  const effects = new Map<string, Effect>();
+  const firsts = new Map<number, FirstApplication>();
+  const effects = new Map<string, SessionEffect>();
   const locks = makeLocks(report);
-  const asked = new Map<NodeId, Map<number, SessionNumber>>();
+  const pending = new Map<NodeId, Map<number, SessionNumber>>();
   return {
     applied(node, entry, applied) {
       const first = firsts.get(entry.index);
-      if (first !== undefined) return mustBeAlike(report, entry.index, first, { node, applied });
+      if (first !== undefined)
+        return checkSameResult(report, entry.index, first, { node, applied });
       firsts.set(entry.index, { node, applied });
-      if (entry.client !== undefined) onceInSession(report, effects, { node, entry, applied });
+      if (entry.client !== undefined) checkAppliedOnce(report, effects, { node, entry, applied });
       locks.applied(node, applied, decodeStamped(entry.data));
     },
     submitted(node, request, what) {
       if (what.type !== 'command' || what.session === undefined) return;
-      const open = asked.get(node) ?? new Map<number, SessionNumber>();
-      asked.set(node, open.set(request, what.session));
+      const open = pending.get(node) ?? new Map<number, SessionNumber>();
+      pending.set(node, open.set(request, what.session));
     },
     answered(node, request, answer) {
-      const session = asked.get(node)?.get(request);
-      asked.get(node)?.delete(request);
+      const session = pending.get(node)?.get(request);
+      pending.get(node)?.delete(request);
       if (session === undefined || answer.type === 'unknown') return;
       // A rejection before the apply, or for an expired session, is not the result of this sequence
       // number.
       if (answer.type === 'refused' && answer.reason !== 'conflict') return;
-      const effect = effects.get(numberOf(session));
-      const said = resultOf(answer);
-      if (effect !== undefined && show(effect.result) === show(said)) return;
-      const sentence =
-        `${node} responded ${show(said)} to ${numberOf(session)}, which ` +
+      const effect = effects.get(formatSessionWrite(session));
+      const reported = resultOf(answer);
+      if (effect !== undefined && formatResult(effect.result) === formatResult(reported)) return;
+      const explanation =
+        `${node} responded ${formatResult(reported)} to ${formatSessionWrite(session)}, which ` +
         (effect === undefined
           ? 'took no effect'
-          : `took effect at index ${effect.index}: ${show(effect.result)}`);
-      report('session-once', [node], sentence);
+          : `took effect at index ${effect.index}: ${formatResult(effect.result)}`);
+      report('session-once', [node], explanation);
     },
     stopped(node) {
-      asked.delete(node);
+      pending.delete(node);
     },
   };
 }
 
-function mustBeAlike(report: Report, index: number, first: First, second: First): void {
+function checkSameResult(
+  report: ReportViolation,
+  index: number,
+  first: FirstApplication,
+  second: FirstApplication,
+): void {
   const [before, now] = [first.applied, second.applied];
-  const isSame = before.isRepeated === now.isRepeated && show(before.result) === show(now.result);
+  const isSame =
+    before.isRepeated === now.isRepeated &&
+    formatResult(before.result) === formatResult(now.result);
   if (isSame) return;
-  const sentence =
-    `entry ${index} returned ${show(now.result)} at ${second.node}, but ` +
-    `${show(before.result)} at ${first.node}`;
-  report('applied-alike', [first.node, second.node], sentence);
+  const explanation =
+    `entry ${index} returned ${formatResult(now.result)} at ${second.node}, but ` +
+    `${formatResult(before.result)} at ${first.node}`;
+  report('applied-alike', [first.node, second.node], explanation);
 }
 
-function onceInSession(
-  report: Report,
-  effects: Map<string, Effect>,
+function checkAppliedOnce(
+  report: ReportViolation,
+  effects: Map<string, SessionEffect>,
   {
     node,
     entry: { index, client },
     applied: { result, isRepeated },
-  }: { readonly node: NodeId; readonly entry: Entry; readonly applied: Applied },
+  }: { readonly node: NodeId; readonly entry: Entry; readonly applied: ApplyOutcome },
 ): void {
   if (client === undefined || (result.type === 'refused' && result.reason === 'session')) return;
-  const name = numberOf(client);
+  const name = formatSessionWrite(client);
   const effect = effects.get(name);
   if (!isRepeated && effect === undefined) {
     effects.set(name, { index, node, result });
   } else if (!isRepeated && effect !== undefined) {
-    const sentence = `${name} took effect at index ${effect.index}, and at ${index} again`;
-    report('session-once', [node], sentence);
+    const explanation = `${name} took effect at index ${effect.index}, and at ${index} again`;
+    report('session-once', [node], explanation);
   } else if (effect === undefined) {
     report(
       'session-once',
       [node],
       `entry ${index} was treated as a duplicate, but has no original`,
     );
-  } else if (show(effect.result) !== show(result)) {
-    const sentence =
-      `entry ${index} returns ${show(result)} for ${name}, which took effect at index ` +
-      `${effect.index}: ${show(effect.result)}`;
-    report('session-once', [node], sentence);
+  } else if (formatResult(effect.result) !== formatResult(result)) {
+    const explanation =
+      `entry ${index} returns ${formatResult(result)} for ${name}, which took effect at index ` +
+      `${effect.index}: ${formatResult(effect.result)}`;
+    report('session-once', [node], explanation);
   }
 }
 
 /** Tracks the lock holders from applied entries and checks the fencing tokens. */
-function makeLocks(report: Report): {
-  applied(node: NodeId, applied: Applied, stamped: StampedCommand): void;
+function makeLocks(report: ReportViolation): {
+  applied(node: NodeId, applied: ApplyOutcome, stamped: StampedCommand): void;
 } {
   const held = new Map<string, { readonly token: number; readonly untilMs: number }>();
   let [nowMs, greatest] = [0, -1];
@@ -127,13 +135,13 @@ function makeLocks(report: Report): {
           const token = Number(result.value);
           const before = held.get(command.key);
           if (token <= greatest) {
-            const sentence = `${node} granted token ${token}, though ${greatest} had been granted`;
-            report('lock-fenced', [node], sentence);
+            const explanation = `${node} granted token ${token}, though ${greatest} had been granted`;
+            report('lock-fenced', [node], explanation);
           } else if (before !== undefined && before.untilMs > nowMs) {
-            const sentence =
+            const explanation =
               `${node} granted lock ${command.key} with token ${token} ` +
               `while it was held with token ${before.token}`;
-            report('lock-fenced', [node], sentence);
+            report('lock-fenced', [node], explanation);
           }
           greatest = Math.max(greatest, token);
           held.set(command.key, { token, untilMs: nowMs + command.ttlMs });
@@ -143,8 +151,8 @@ function makeLocks(report: Report): {
         case 'release': {
           const { key, token } = command;
           if (held.get(key)?.token !== token) {
-            const sentence = `${node} let token ${token} ${command.type} lock ${key}, which is not the lock's current token`;
-            report('lock-fenced', [node], sentence);
+            const explanation = `${node} let token ${token} ${command.type} lock ${key}, which is not the lock's current token`;
+            report('lock-fenced', [node], explanation);
           }
           if (command.type === 'release') held.delete(key);
           else held.set(key, { token, untilMs: nowMs + command.ttlMs });
@@ -171,19 +179,19 @@ function makeLocks(report: Report): {
   };
 }
 
-function numberOf({ id, sequence }: Pick<SessionNumber, 'id' | 'sequence'>): string {
+function formatSessionWrite({ id, sequence }: Pick<SessionNumber, 'id' | 'sequence'>): string {
   return `write ${sequence} of session ${id}`;
 }
 
 /** Converts a response into the state machine result that it reports. */
-function resultOf(answer: Exclude<Answer, { readonly type: 'unknown' }>): Result {
+function resultOf(answer: Exclude<StoreResponse, { readonly type: 'unknown' }>): Result {
   if (answer.type === 'ok') return { type: 'done', applied: answer.applied, value: answer.value };
   const { error, reason = 'conflict' } = answer;
   return { type: 'refused', reason, error };
 }
 
 /** Formats a result canonically, so that results can be compared as strings. */
-function show(result: Result): string {
+function formatResult(result: Result): string {
   if (result.type === 'refused') return `a refusal (${result.error})`;
   return `${result.applied ? '' : 'not applied, '}${JSON.stringify(result.value)}`;
 }

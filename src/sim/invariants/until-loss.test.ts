@@ -1,36 +1,39 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../../raft/core/types.ts';
-import { entry, hard, logOf, ToldCluster } from './testing/told-cluster.ts';
+import { entry, hard, logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
 import { makeInvariantsUntilLoss } from './until-loss.ts';
 
 /**
  * Creates a cluster that has committed an entry which two of three nodes wrote but did not sync.
  */
-function written(): ToldCluster {
-  const told = new ToldCluster(3, makeInvariantsUntilLoss).elect('n1', 1);
-  told.step('n2', { term: 1, entries: logOf(1) }).step('n1', { entries: [entry(2, 1)] });
-  told.step('n2', { entries: [entry(2, 1)] }).step('n1', { commit: 2 });
-  return told.apply('n1', 1, 2);
+function written(): ScriptedCluster {
+  const cluster = new ScriptedCluster(3, makeInvariantsUntilLoss).elect('n1', 1);
+  cluster.step('n2', { term: 1, entries: logOf(1) }).step('n1', { entries: [entry(2, 1)] });
+  cluster.step('n2', { entries: [entry(2, 1)] }).step('n1', { commit: 2 });
+  return cluster.apply('n1', 1, 2);
 }
 
-function failPower(told: ToldCluster, node: string): void {
-  told.observer.happened({ kind: 'torn-none', node: nodeId(node) });
-  told.stop(node);
+function failPower(cluster: ScriptedCluster, node: string): void {
+  cluster.observer.happened({ kind: 'torn-none', node: nodeId(node) });
+  cluster.stop(node);
 }
 
 test('with lazy fsync, written data counts as stored and must survive a kill', () => {
-  const told = written();
-  told.answer('n1', told.submit('n1', 'command'), 2).stop('n2', { type: 'killed' }).start('n2');
-  expect(told.broken).toBeUndefined();
-  expect(told.write('n2', { hardState: hard(0) }).broken).toContain('disk-term-never-back');
+  const cluster = written();
+  cluster
+    .answer('n1', cluster.submit('n1', 'command'), 2)
+    .stop('n2', { type: 'killed' })
+    .start('n2');
+  expect(cluster.broken).toBeUndefined();
+  expect(cluster.write('n2', { hardState: hard(0) }).broken).toContain('disk-term-never-back');
 });
 
 test('with lazy fsync, losing a write in a power failure is no violation', () => {
-  const told = written();
-  failPower(told, 'n2');
-  told.start('n2', { hardState: hard(1, 'n1'), entries: [] });
-  told.write('n2', { entries: [entry(1, 2)] }).answer('n1', told.submit('n1', 'command'), 2);
-  expect(told.broken).toBeUndefined();
+  const cluster = written();
+  failPower(cluster, 'n2');
+  cluster.start('n2', { hardState: hard(1, 'n1'), entries: [] });
+  cluster.write('n2', { entries: [entry(1, 2)] }).answer('n1', cluster.submit('n1', 'command'), 2);
+  expect(cluster.broken).toBeUndefined();
 });
 
 test('with lazy fsync, losing synced data or refusing to start is still a violation', () => {

@@ -1,17 +1,17 @@
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
-import type { HappeningKind } from '../coverage/names.ts';
-import { type SimObserver, tellAll } from '../observer.ts';
-import { handedRecords, makeInvariants } from './invariants.ts';
-import { nodeFailed } from './node-failed.ts';
+import type { EnvironmentEventKind } from '../coverage/names.ts';
+import { type SimObserver, combineObservers } from '../observer.ts';
+import { toWalRecords, makeInvariants } from './invariants.ts';
+import { checkNodeStop } from './node-failed.ts';
 import { NodeView } from './node-view.ts';
 import { CopiedDirectories } from './own-directory.ts';
 import { makeReport, type InvariantPorts } from './report.ts';
-import { syncedFoundAgain } from './synced-found-again.ts';
+import { checkRecovery } from './recovery.ts';
 
 /** The disk events that mean that written data was lost. */
-const LOSSES: ReadonlySet<HappeningKind> = new Set<HappeningKind>([
+const LOSSES: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([
   'torn-none',
   'torn-prefix',
   'torn-holes',
@@ -20,7 +20,7 @@ const LOSSES: ReadonlySet<HappeningKind> = new Set<HappeningKind>([
   'bit-flipped',
 ]);
 
-interface Parts {
+interface InvariantOptions {
   readonly sim: InvariantPorts;
   readonly nodes: readonly NodeId[];
   readonly initial: Configuration;
@@ -32,34 +32,36 @@ interface Parts {
  * as stored, since it survives a kill in the page cache. After the first data loss only one check
  * remains: every node restarts and recovers what was synced.
  */
-export function makeInvariantsUntilLoss(parts: Parts): SimObserver & { readonly hasLost: boolean } {
-  const asked: SimObserver[] = [makeInvariants(parts)];
-  const tell = tellAll(asked);
-  const always = makeStartsAgain(parts);
+export function makeInvariantsUntilLoss(
+  options: InvariantOptions,
+): SimObserver & { readonly hasLost: boolean } {
+  const untilLoss: SimObserver[] = [makeInvariants(options)];
+  const conditional = combineObservers(untilLoss);
+  const always = makeRecoveryInvariants(options);
   let hasLost = false;
   return {
-    ...tellAll([always, tell]),
+    ...combineObservers([always, conditional]),
     get hasLost() {
       return hasLost;
     },
     written(incarnation, file, end, records) {
       always.written?.(incarnation, file, end, records);
-      tell.written(incarnation, file, end, records);
-      tell.synced(incarnation.node, file, end);
+      conditional.written(incarnation, file, end, records);
+      conditional.synced(incarnation.node, file, end);
     },
     happened(what) {
       if (LOSSES.has(what.kind)) {
         hasLost = true;
-        asked.length = 0;
+        untilLoss.length = 0;
       }
       always.happened?.(what);
-      tell.happened(what);
+      conditional.happened(what);
     },
   };
 }
 
 /** Checks that every node restarts and recovers what was synced, even after data loss. */
-function makeStartsAgain({ sim, nodes, initial }: Parts): SimObserver {
+function makeRecoveryInvariants({ sim, nodes, initial }: InvariantOptions): SimObserver {
   const report = makeReport(sim, () => {});
   const damaged = new Set<NodeId>();
   const copied = new CopiedDirectories();
@@ -73,15 +75,17 @@ function makeStartsAgain({ sim, nodes, initial }: Parts): SimObserver {
   return {
     started({ node }, restored) {
       copied.started(report, node);
-      if (!damaged.has(node)) syncedFoundAgain(report, of(node), restored);
+      if (!damaged.has(node)) checkRecovery(report, of(node), restored);
     },
     stopped(incarnation, stop) {
       const { node } = incarnation;
-      nodeFailed(report, incarnation, stop, { isDamaged: damaged.has(node) || copied.has(node) });
+      checkNodeStop(report, incarnation, stop, {
+        isDamaged: damaged.has(node) || copied.has(node),
+      });
     },
     stepped({ node }, _, ready) {
       if (ready.write !== undefined || ready.hardState !== undefined || ready.logChange) {
-        of(node).disk.handed(handedRecords(ready));
+        of(node).disk.addPending(toWalRecords(ready));
       }
     },
     written: ({ node }, file, end, records) => of(node).disk.written(file, end, records),
@@ -91,7 +95,7 @@ function makeStartsAgain({ sim, nodes, initial }: Parts): SimObserver {
       copied.happened(what);
       if (node === undefined) return;
       if (kind === 'bit-flipped') damaged.add(node);
-      if (kind === 'directory-lost') of(node).forget();
+      if (kind === 'directory-lost') of(node).loseDirectory();
     },
   };
 }

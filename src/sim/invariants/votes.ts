@@ -8,9 +8,9 @@ import type {
   VoteResponse,
 } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
-import { named } from './log-view.ts';
+import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
-import type { Report } from './report.ts';
+import type { ReportViolation } from './report.ts';
 
 const nobody = 'nobody';
 
@@ -21,8 +21,8 @@ const nobody = 'nobody';
  * @param last - the hard state that was last written or recovered
  * @returns the new last hard state
  */
-export function hardStateKept(
-  report: Report,
+export function checkHardState(
+  report: ReportViolation,
   node: NodeId,
   last: HardState,
   records: readonly WalRecords[],
@@ -31,18 +31,18 @@ export function hardStateKept(
   for (const { hardState } of records) {
     if (hardState === undefined) continue;
     if (hardState.term < before.term) {
-      const sentence = `${node} wrote term ${hardState.term} to its disk after term ${before.term}`;
-      report('disk-term-never-back', [node], sentence);
+      const explanation = `${node} wrote term ${hardState.term} to its disk after term ${before.term}`;
+      report('disk-term-never-back', [node], explanation);
     } else if (
       hardState.term === before.term &&
       before.votedFor !== undefined &&
       hardState.votedFor !== before.votedFor
     ) {
       const { votedFor = nobody } = hardState;
-      const sentence =
+      const explanation =
         `${node} voted for ${before.votedFor} in term ${before.term}, ` +
         `and then for ${votedFor} in the same term`;
-      report('vote-kept', [node], sentence);
+      report('vote-kept', [node], explanation);
     }
     before = hardState;
   }
@@ -53,8 +53,8 @@ export function hardStateKept(
  * SAFETY (Raft §5.2, Figure 2): a vote is durable before it is sent. It must therefore be on the
  * voter's disk when it arrives, unless the voter has moved to a later term.
  */
-export function voteIsOnDisk(
-  report: Report,
+export function checkVoteOnDisk(
+  report: ReportViolation,
   candidate: NodeId,
   voter: NodeView | undefined,
   message: VoteResponse,
@@ -62,18 +62,18 @@ export function voteIsOnDisk(
   if (message.preVote || !message.granted) return;
   if (voter === undefined || voter.mayHaveVotedFor(candidate, message.term)) return;
   const { term, votedFor } = voter.disk.hard;
-  const sentence =
+  const explanation =
     `${candidate} received the vote of ${voter.node} in term ${message.term}, but the disk of ` +
     `${voter.node} holds term ${term} with a vote for ${votedFor ?? nobody}`;
-  report('vote-kept', [voter.node, candidate], sentence);
+  report('vote-kept', [voter.node, candidate], explanation);
 }
 
 /**
  * SAFETY (Raft §5.2, Figure 2): a candidate's own vote is durable before it requests votes.
  * Otherwise it could win the term, forget that, and vote for another candidate in the same term.
  */
-export function ownVoteIsOnDisk(
-  report: Report,
+export function checkOwnVoteOnDisk(
+  report: ReportViolation,
   candidate: NodeView | undefined,
   message: RequestVote,
 ): void {
@@ -81,10 +81,10 @@ export function ownVoteIsOnDisk(
   const { node, disk } = candidate;
   if (candidate.mayHaveVotedFor(node, message.term)) return;
   const { term, votedFor } = disk.hard;
-  const sentence =
+  const explanation =
     `${node} requested votes in term ${message.term}, but its disk holds term ${term} with a ` +
     `vote for ${votedFor ?? nobody}`;
-  report('vote-kept', [node], sentence);
+  report('vote-kept', [node], explanation);
 }
 
 /** Implements the up-to-date rule of §5.4.1 independently, as the node's rule may be buggy. */
@@ -99,8 +99,8 @@ export function wouldVoteFor(candidate: LogPosition, voter: LogPosition): boolea
  * @param before - the end of the voter's log before the step
  * @param voter - the state after the step, which may include entries from the term's winner
  */
-export function voteIsForCompleteLog(
-  report: Report,
+export function checkVoteForUpToDateLog(
+  report: ReportViolation,
   before: LogPosition,
   { node, log }: NodeView,
   inputs: readonly Input[],
@@ -119,9 +119,9 @@ export function voteIsForCompleteLog(
         message.term === term,
     );
     if (!isGranted) continue;
-    const sentence =
-      `${node} voted in term ${term} for ${input.from}, whose log ends with ${named(lastLog)}, ` +
-      `though its own ends with ${named(before)}`;
-    report('vote-for-complete-log', [input.from, node], sentence);
+    const explanation =
+      `${node} voted in term ${term} for ${input.from}, whose log ends with ${formatPosition(lastLog)}, ` +
+      `though its own ends with ${formatPosition(before)}`;
+    report('vote-for-complete-log', [input.from, node], explanation);
   }
 }

@@ -1,10 +1,10 @@
 import { defined } from '../../lib/assert.ts';
 import { type Configuration, hasQuorum, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import type { Input, NodeId, Ready, Role } from '../../raft/core/types.ts';
-import type { Life, SimObserver } from '../observer.ts';
+import type { Incarnation, SimObserver } from '../observer.ts';
 
 /** Availability statistics of a simulated run. None of them is a violation by itself. */
-export interface LivenessFigures {
+export interface LivenessStats {
   /** The number of requests that reached a node. */
   readonly requests: number;
   /** The number of requests that were rejected, timed out or were lost with their node. */
@@ -18,10 +18,10 @@ export interface LivenessFigures {
 }
 
 export interface LivenessObserver extends SimObserver {
-  figures(): LivenessFigures;
+  figures(): LivenessStats;
 }
 
-interface Seen {
+interface TrackedNode {
   readonly node: NodeId;
   role: Role;
   term: number;
@@ -33,8 +33,8 @@ interface Seen {
 }
 
 /** The activity window and the sampling interval, as fractions of the election timeout. */
-const HEARD = 1 / 2;
-const ASKED = 1 / 8;
+const ACTIVE_FRACTION = 1 / 2;
+const SAMPLE_FRACTION = 1 / 8;
 
 /**
  * Collects availability statistics. A leader is active while a quorum, including itself, has
@@ -43,15 +43,15 @@ const ASKED = 1 / 8;
  *
  * @param options.isQuorumConnected - called only while no leader is active
  */
-export function watchLiveness(parts: {
+export function watchLiveness(options: {
   readonly sim: { now(): number };
   readonly nodes: readonly NodeId[];
   readonly electionTimeoutNsMin: number;
   readonly isQuorumConnected: () => boolean;
 }): LivenessObserver {
-  const { sim, nodes, electionTimeoutNsMin, isQuorumConnected } = parts;
+  const { sim, nodes, electionTimeoutNsMin, isQuorumConnected } = options;
   const seenNodes = new Map(
-    nodes.map((node): [NodeId, Seen] => [
+    nodes.map((node): [NodeId, TrackedNode] => [
       node,
       {
         node,
@@ -63,9 +63,10 @@ export function watchLiveness(parts: {
       },
     ]),
   );
-  const of = (node: NodeId): Seen => defined(seenNodes.get(node), 'the node is in the cluster');
-  const askEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * ASKED));
-  const heardNsMax = electionTimeoutNsMin * HEARD;
+  const of = (node: NodeId): TrackedNode =>
+    defined(seenNodes.get(node), 'the node is in the cluster');
+  const sampleEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * SAMPLE_FRACTION));
+  const heardNsMax = electionTimeoutNsMin * ACTIVE_FRACTION;
   const open = new Map<NodeId, Set<number>>(nodes.map((node) => [node, new Set()]));
   const figures = {
     requests: 0,
@@ -74,19 +75,19 @@ export function watchLiveness(parts: {
     needlessElections: 0,
     leaderlessNsMax: 0,
   };
-  let leader: Seen | undefined;
-  let [ledNs, asksAtNs, leaderlessSinceNs] = [0, 0, 0];
+  let leader: TrackedNode | undefined;
+  let [ledNs, nextSampleNs, leaderlessSinceNs] = [0, 0, 0];
   let wasConnected = false;
 
-  const hear = (seen: Seen, inputs: readonly Input[], nowNs: number): void => {
+  const hear = (seen: TrackedNode, inputs: readonly Input[], nowNs: number): void => {
     for (const input of inputs) {
       if (input.type !== 'message' || input.message.type !== 'append-response') continue;
       if (input.message.term === seen.term) seen.heardNs.set(input.from, nowNs);
     }
   };
   /** Samples whether a leader is active, and updates the longest leaderless time. */
-  const ask = (nowNs: number): void => {
-    asksAtNs = nowNs + askEveryNs;
+  const sample = (nowNs: number): void => {
+    nextSampleNs = nowNs + sampleEveryNs;
     if (leader !== undefined && leader.isUp && isHeard(leader, nowNs - heardNsMax)) {
       ledNs = nowNs;
       leaderlessSinceNs = nowNs;
@@ -100,7 +101,7 @@ export function watchLiveness(parts: {
     const leaderlessNs = nowNs - leaderlessSinceNs;
     if (leaderlessNs > figures.leaderlessNsMax) figures.leaderlessNsMax = leaderlessNs;
   };
-  const changed = (seen: Seen, ready: Ready, nowNs: number): void => {
+  const changed = (seen: TrackedNode, ready: Ready, nowNs: number): void => {
     if (ready.term > seen.term && ready.hardState?.votedFor === seen.node) {
       figures.elections += 1;
       const isAtWork = leader !== undefined && leader.isUp && leader !== seen;
@@ -120,7 +121,7 @@ export function watchLiveness(parts: {
 
   return {
     figures: () => ({ ...figures }),
-    started({ node }: Life, { hardState }) {
+    started({ node }: Incarnation, { hardState }) {
       const seen = of(node);
       seen.isUp = true;
       seen.role = 'follower';
@@ -140,7 +141,7 @@ export function watchLiveness(parts: {
       seen.configuration = ready.configuration;
       if (ready.role !== seen.role || ready.term !== seen.term) changed(seen, ready, nowNs);
       else if (seen === leader) hear(seen, inputs, nowNs);
-      if (nowNs >= asksAtNs) ask(nowNs);
+      if (nowNs >= nextSampleNs) sample(nowNs);
     },
     submitted({ node }, request) {
       figures.requests += 1;
@@ -154,7 +155,7 @@ export function watchLiveness(parts: {
 }
 
 /** Returns whether a quorum has responded to the leader since `sinceNs`. */
-function isHeard({ node, heardNs, configuration }: Seen, sinceNs: number): boolean {
+function isHeard({ node, heardNs, configuration }: TrackedNode, sinceNs: number): boolean {
   return hasQuorum(
     configuration,
     (voter) => voter === node || (heardNs.get(voter) ?? -Infinity) >= sinceNs,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { needsSnapshot, type Rules } from '../../raft/core/rules.ts';
-import { proveCatchUp } from './catch-up.ts';
+import { checkCatchUp } from './catch-up.ts';
 import type { SimProfile } from '../profile.ts';
-import { PLAIN_PROFILE } from '../testing/plain-profile.ts';
+import { TEST_PROFILE } from '../testing/test-profile.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 const FAR = { minNs: 20 * MILLISECOND, maxNs: 22 * MILLISECOND };
@@ -12,22 +12,25 @@ const ELECTION = { minNs: 400 * MILLISECOND, maxNs: 800 * MILLISECOND };
 
 /** A profile with high latency and logs that retain almost no entries. */
 const PROFILE: SimProfile = {
-  ...PLAIN_PROFILE,
+  ...TEST_PROFILE,
   latency: FAR,
   disk: { read: QUICK, sync: QUICK },
   restartNs: QUICK,
   node: {
-    ...PLAIN_PROFILE.node,
+    ...TEST_PROFILE.node,
     electionTimeout: ELECTION,
     snapshots: { threshold: 10, trailing: 0, chunkBytes: 16, windowBytes: 16 },
   },
 };
 
-async function ask(rules: Partial<Rules> = {}, profile: SimProfile = PROFILE): Promise<number> {
+async function runCheck(
+  rules: Partial<Rules> = {},
+  profile: SimProfile = PROFILE,
+): Promise<number> {
   const { sim, cluster, play } = smallCluster({ profile, rules });
   return play(async () => {
     await sim.sleep(3 * SECOND);
-    await proveCatchUp(sim, cluster);
+    await checkCatchUp(sim, cluster);
     // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
     return Math.max(...cluster.statuses().map(({ snapshot }) => snapshot.installed));
@@ -35,23 +38,23 @@ async function ask(rules: Partial<Rules> = {}, profile: SimProfile = PROFILE): P
 }
 
 test('a restarted follower receives a snapshot despite fast compaction and rejects reads meanwhile (§7)', async () => {
-  expect(await ask()).toBeGreaterThan(0);
+  expect(await runCheck()).toBeGreaterThan(0);
 });
 
 test('a leader that ignores late rejections never sends a snapshot and violates liveness-catch-up', async () => {
   const rule: Rules['needsSnapshot'] = (state) => !state.isLate && needsSnapshot(state);
-  await expect(ask({ needsSnapshot: rule })).rejects.toMatchObject({
+  await expect(runCheck({ needsSnapshot: rule })).rejects.toMatchObject({
     violation: { invariant: 'liveness-catch-up' },
   });
 });
 
 test('a read that waits for an entire snapshot violates liveness-refusal (RATIS-2511)', async () => {
-  await expect(ask({ mayAwaitState: () => true })).rejects.toMatchObject({
+  await expect(runCheck({ mayAwaitState: () => true })).rejects.toMatchObject({
     violation: { invariant: 'liveness-refusal' },
   });
 });
 
 test('the catch-up check is skipped if the log is never compacted', async () => {
   const { snapshots: _, ...node } = PROFILE.node;
-  expect(await ask({}, { ...PROFILE, node })).toBe(0);
+  expect(await runCheck({}, { ...PROFILE, node })).toBe(0);
 });

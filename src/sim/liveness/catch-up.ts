@@ -5,17 +5,17 @@ import type { SimCluster } from '../cluster.ts';
 import {
   followedLeader,
   livenessBounds,
-  missed,
-  proveLiveness,
-  seconds,
-  standings,
+  failWithViolation,
+  checkLiveness,
+  formatSeconds,
+  describeNodes,
 } from './liveness.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** Under `WRITERS` clients, a log of at most this many entries is compacted every round trip. */
-const KEPT_MAX = 30;
-const WRITERS = 2 * KEPT_MAX;
+const RETAINED_ENTRIES_MAX = 30;
+const WRITERS = 2 * RETAINED_ENTRIES_MAX;
 
 /**
  * Checks that a restarted follower receives a snapshot even while the log is compacted faster than
@@ -23,11 +23,11 @@ const WRITERS = 2 * KEPT_MAX;
  * try other nodes. A missed bound ends the run with `liveness-catch-up` or `liveness-refusal`. The
  * check is skipped if logs retain many entries.
  */
-export async function proveCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
+export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile, configuration, damaged, nodes } = cluster;
   const { threshold, trailing } = profile.node.snapshots ?? { threshold: Infinity, trailing: 0 };
-  if (threshold + trailing > KEPT_MAX) return;
-  await proveLiveness(sim, cluster);
+  if (threshold + trailing > RETAINED_ENTRIES_MAX) return;
+  await checkLiveness(sim, cluster);
   const leader = followedLeader(cluster);
   const behind = nodes.find(
     (node) =>
@@ -35,7 +35,7 @@ export async function proveCatchUp(sim: Simulation, cluster: SimCluster): Promis
       String(node) !== leader &&
       cluster.node(node).isServing &&
       !damaged.has(nodeId(node)) &&
-      cluster.canBear([...damaged, nodeId(node)]),
+      cluster.hasQuorumWithout([...damaged, nodeId(node)]),
   );
   if (leader === undefined || behind === undefined) return;
   const had = cluster.node(behind).status()?.log.lastIndex ?? 0;
@@ -56,7 +56,7 @@ export async function proveCatchUp(sim: Simulation, cluster: SimCluster): Promis
   await Promise.all(writers);
 }
 
-interface Work {
+interface StopFlag {
   readonly isOver: boolean;
 }
 
@@ -64,7 +64,7 @@ async function write(
   sim: Simulation,
   cluster: SimCluster,
   writer: number,
-  work: Work,
+  work: StopFlag,
 ): Promise<void> {
   const { profile } = cluster;
   const pauses = sim.random(`catch up/${writer}`);
@@ -82,9 +82,9 @@ async function write(
 export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
   const { latency, turnNs, disk, node } = profile;
   const { chunkBytes = Infinity, windowBytes = Infinity } = node.snapshots ?? {};
-  const pieces = Math.ceil(bytes / Math.min(chunkBytes, windowBytes)) + 10;
-  const pieceNs = 2 * (latency.maxNs + turnNs) + disk.sync.maxNs + disk.read.maxNs;
-  return livenessBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * pieces * pieceNs;
+  const chunks = Math.ceil(bytes / Math.min(chunkBytes, windowBytes)) + 10;
+  const chunkNs = 2 * (latency.maxNs + turnNs) + disk.sync.maxNs + disk.read.maxNs;
+  return livenessBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * chunks * chunkNs;
 }
 
 async function watch(
@@ -105,12 +105,12 @@ async function watch(
     if (sim.now() - beganNs > boundNs) break;
     await sim.sleep(profile.latency.maxNs);
   }
-  missed(sim, {
+  failWithViolation(sim, {
     invariant: 'liveness-catch-up',
     section: 'Raft §7',
     sentence:
       `${behind} restarted and needs compacted entries, but received no snapshot from ` +
-      `${leader} within ${seconds(boundNs)} (${standings(cluster)})`,
+      `${leader} within ${formatSeconds(boundNs)} (${describeNodes(cluster)})`,
     atNs: sim.now(),
     nodes: [nodeId(behind), leader],
   });
@@ -120,7 +120,7 @@ async function watch(
  * Reads repeatedly from a node that is receiving a snapshot. Each read may need two read index
  * requests and a quorum round, so the check is skipped if requests time out sooner.
  */
-async function read(sim: Simulation, cluster: SimCluster, at: Name, work: Work): Promise<void> {
+async function read(sim: Simulation, cluster: SimCluster, at: Name, work: StopFlag): Promise<void> {
   const { latency, node } = cluster.profile;
   const boundNs = 2 * node.heartbeatIntervalNs + 12 * latency.maxNs;
   if (node.requestTimeoutNs < boundNs) return;
@@ -128,21 +128,21 @@ async function read(sim: Simulation, cluster: SimCluster, at: Name, work: Work):
   while (!work.isOver) {
     await sim.sleep(latency.maxNs);
     if (!isReceiving()) continue;
-    const askedNs = sim.now();
-    const asked = { isAnswered: false };
+    const sentNs = sim.now();
+    const pending = { isAnswered: false };
     const request = { type: 'read', key: 'liveness', consistency: 'linearizable' } as const;
     cluster.node(at).submit(request, (reply) => {
-      asked.isAnswered = reply.type !== 'refused' || reply.error !== TIMED_OUT;
+      pending.isAnswered = reply.type !== 'refused' || reply.error !== TIMED_OUT;
     });
-    while (!asked.isAnswered && isReceiving() && sim.now() - askedNs <= boundNs) {
+    while (!pending.isAnswered && isReceiving() && sim.now() - sentNs <= boundNs) {
       await sim.sleep(latency.maxNs);
     }
-    if (asked.isAnswered || !isReceiving()) continue;
-    return missed(sim, {
+    if (pending.isAnswered || !isReceiving()) continue;
+    return failWithViolation(sim, {
       invariant: 'liveness-refusal',
       section: 'thesis §6.4; RATIS-2511',
       sentence:
-        `${at} is receiving a snapshot and blocked a read for ${seconds(boundNs)}, although ` +
+        `${at} is receiving a snapshot and blocked a read for ${formatSeconds(boundNs)}, although ` +
         'other nodes could have served it',
       atNs: sim.now(),
       nodes: [nodeId(at)],

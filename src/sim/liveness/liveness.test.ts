@@ -5,16 +5,16 @@ import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { type Input, nodeId, term } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
-import { hard } from '../invariants/testing/told-cluster.ts';
+import { hard } from '../invariants/testing/scripted-cluster.ts';
 import {
   isQuorumConnected,
   livenessBounds,
-  type LivenessProof,
-  proveLiveness,
+  type LivenessResult,
+  checkLiveness,
   watchLiveness,
 } from './liveness.ts';
 import type { SimProfile } from '../profile.ts';
-import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
+import { QUICK_RESTARTS } from '../testing/test-profile.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max * MILLISECOND });
@@ -22,7 +22,7 @@ const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max
 async function prove(
   rules: Partial<Rules>,
   before: (cluster: SimCluster) => Promise<unknown> = async () => {},
-): Promise<LivenessProof | undefined> {
+): Promise<LivenessResult | undefined> {
   const { sim, cluster, play } = smallCluster({
     seed: 'liveness',
     profile: QUICK_RESTARTS,
@@ -31,7 +31,7 @@ async function prove(
   return play(async () => {
     await sim.sleep(SECOND);
     await before(cluster);
-    const proof = await proveLiveness(sim, cluster);
+    const proof = await checkLiveness(sim, cluster);
     // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
     return proof;

@@ -9,7 +9,7 @@ import type { RangeNs, SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
 
-export { type LivenessFigures, type LivenessObserver, watchLiveness } from './bounds.ts';
+export { type LivenessStats, type LivenessObserver, watchLiveness } from './bounds.ts';
 
 /** The time limits for a cluster to recover after the last heal. */
 export interface LivenessBounds {
@@ -36,12 +36,12 @@ const BATCHES_PER_ENTRY = 3;
  *
  * @param options.entries - the length of the longest log
  */
-export function livenessBounds(parts: {
+export function livenessBounds(options: {
   readonly profile: SimProfile;
   readonly nodes: number;
   readonly entries: number;
 }): LivenessBounds {
-  const { profile, nodes, entries } = parts;
+  const { profile, nodes, entries } = options;
   const { disk, latency, clientLatency, node, turnNs, restartNs, driftPpmMax = 0 } = profile;
   const slowest = 1 - driftPpmMax / 1e6;
   const writeNs = disk.write?.maxNs ?? 0;
@@ -70,7 +70,7 @@ function spreadOf({ minNs, maxNs }: RangeNs): number {
 }
 
 /** The measured recovery of a cluster after the last heal. */
-export interface LivenessProof {
+export interface LivenessResult {
   readonly bounds: LivenessBounds;
   /** The times until a quorum followed a leader, and from then until a command succeeded. */
   readonly leaderNs: number;
@@ -84,47 +84,51 @@ export interface LivenessProof {
  *
  * @returns undefined if damaged disks leave no quorum, in which case nothing is checked
  */
-export async function proveLiveness(
+export async function checkLiveness(
   sim: Simulation,
   cluster: SimCluster,
-): Promise<LivenessProof | undefined> {
+): Promise<LivenessResult | undefined> {
   const { nodes, profile } = cluster;
-  if (!cluster.canBear(cluster.unfit)) return undefined;
+  if (!cluster.hasQuorumWithout(cluster.impairedNodes)) return undefined;
   const entries = Math.max(0, ...cluster.statuses().map(({ log }) => log.lastIndex));
   const bounds = livenessBounds({ profile, nodes: nodes.length, entries });
   const healedNs = sim.now();
-  const leaderNs = await until(
+  const leaderNs = await pollUntil(
     sim,
     bounds.leaderNs,
     async () => followedLeader(cluster) !== undefined,
   );
-  if (leaderNs === undefined) return missed(sim, leaderless(cluster, healedNs, bounds.leaderNs));
+  if (leaderNs === undefined)
+    return failWithViolation(sim, leaderViolation(cluster, healedNs, bounds.leaderNs));
   const deadlineNs = 2 * profile.clientLatency.maxNs + 2 * profile.node.requestTimeoutNs;
-  let asked = 0;
-  const progressNs = await until(sim, bounds.progressNs, async () => {
-    const node = defined(nodes[asked % nodes.length], 'a cluster has a node');
-    asked += 1;
-    await using client = cluster.connect(node, `liveness/${asked}`);
-    const write = { f: 'write', key: 'liveness', value: asked };
+  let attempts = 0;
+  const progressNs = await pollUntil(sim, bounds.progressNs, async () => {
+    const node = defined(nodes[attempts % nodes.length], 'a cluster has a node');
+    attempts += 1;
+    await using client = cluster.connect(node, `liveness/${attempts}`);
+    const write = { f: 'write', key: 'liveness', value: attempts };
     if ((await client.invoke(write, deadlineNs)).type !== 'ok') return false;
     const read = { f: 'read', key: 'liveness', value: null };
     return (await client.invoke(read, deadlineNs)).type === 'ok';
   });
   if (progressNs === undefined) {
-    return missed(sim, stuck(cluster, { asked, healedNs, atNs: sim.now() }, bounds.progressNs));
+    return failWithViolation(
+      sim,
+      progressViolation(cluster, { attempts, healedNs, atNs: sim.now() }, bounds.progressNs),
+    );
   }
   return { bounds, leaderNs, progressNs };
 }
 
 /** Polls a condition. Returns the time until it held, or undefined if the bound was missed. */
-async function until(
+async function pollUntil(
   sim: Simulation,
   boundNs: number,
-  isSo: () => Promise<boolean>,
+  condition: () => Promise<boolean>,
 ): Promise<number | undefined> {
   const beganNs = sim.now();
   for (;;) {
-    if (await isSo()) return sim.now() - beganNs;
+    if (await condition()) return sim.now() - beganNs;
     if (sim.now() - beganNs > boundNs) return undefined;
     await sim.sleep(5 * MILLISECOND);
   }
@@ -154,36 +158,36 @@ export function followedLeader(cluster: SimCluster): NodeId | undefined {
   return hasQuorum(cluster.configuration, follows) ? leader : undefined;
 }
 
-export function missed(sim: Simulation, violation: Violation): undefined {
+export function failWithViolation(sim: Simulation, violation: Violation): undefined {
   sim.fail(new ViolationError(violation));
 }
 
-function leaderless(cluster: SimCluster, healedNs: number, boundNs: number): Violation {
+function leaderViolation(cluster: SimCluster, healedNs: number, boundNs: number): Violation {
   return {
     invariant: 'liveness-leader',
     section: 'Raft §5.2, §5.6; thesis §9.6',
     sentence:
-      `no leader had a quorum of followers within ${seconds(boundNs)} after the last heal ` +
-      `(${standings(cluster)})`,
+      `no leader had a quorum of followers within ${formatSeconds(boundNs)} after the last heal ` +
+      `(${describeNodes(cluster)})`,
     atNs: healedNs + boundNs,
     nodes: ids(cluster.nodes),
   };
 }
 
-function stuck(
+function progressViolation(
   cluster: SimCluster,
-  when: { readonly asked: number; readonly healedNs: number; readonly atNs: number },
+  when: { readonly attempts: number; readonly healedNs: number; readonly atNs: number },
   boundNs: number,
 ): Violation {
-  const { asked, healedNs, atNs } = when;
+  const { attempts, healedNs, atNs } = when;
   const { leader } = cluster;
   return {
     invariant: 'liveness-progress',
     section: 'Raft §5.3, §5.4.2, §8',
     sentence:
-      `${leader ?? 'no node'} leads, but none of ${asked} commands was committed and ` +
-      `acknowledged within ${seconds(boundNs)}, ${seconds(atNs - healedNs)} after the last ` +
-      `heal (${standings(cluster)})`,
+      `${leader ?? 'no node'} leads, but none of ${attempts} commands was committed and ` +
+      `acknowledged within ${formatSeconds(boundNs)}, ${formatSeconds(atNs - healedNs)} after the last ` +
+      `heal (${describeNodes(cluster)})`,
     atNs,
     nodes: ids(cluster.nodes),
   };
@@ -194,7 +198,7 @@ function ids(names: readonly Name[]): readonly NodeId[] {
 }
 
 /** Describes each node's role, term and commit index. */
-export function standings(cluster: SimCluster): string {
+export function describeNodes(cluster: SimCluster): string {
   const statuses = new Map(cluster.statuses().map((status) => [String(status.id), status]));
   return cluster.nodes
     .map((node) => {
@@ -206,6 +210,6 @@ export function standings(cluster: SimCluster): string {
     .join('; ');
 }
 
-export function seconds(ns: number): string {
+export function formatSeconds(ns: number): string {
   return `${(ns / SECOND).toFixed(1)} s`;
 }

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import type { Rules } from '../../raft/core/rules.ts';
 import type { SimCluster } from '../cluster.ts';
-import { handOverBoundNs, proveHandOver } from './transfer.ts';
-import { proveLivenessDuringChange } from './membership.ts';
+import { transferBoundNs, checkLeadershipTransfer } from './transfer.ts';
+import { checkLivenessDuringChange } from './membership.ts';
 import type { Simulation } from '../simulation.ts';
-import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
+import { QUICK_RESTARTS } from '../testing/test-profile.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 /** Runs a liveness check and returns the cluster if it passes. */
-async function ask(
+async function runCheck(
   what: (sim: Simulation, cluster: SimCluster) => Promise<void>,
   { size, rules }: { readonly size: number; readonly rules?: Partial<Rules> },
 ): Promise<SimCluster> {
@@ -27,31 +27,37 @@ async function ask(
 test.each([3, 5])(
   'a quorum of %i nodes keeps serving when a change without a live majority is requested (§6)',
   async (size) => {
-    const cluster = await ask(proveLivenessDuringChange, { size });
+    const cluster = await runCheck(checkLivenessDuringChange, { size });
     expect(cluster.configuration.voters).toHaveLength(size);
     expect(cluster.nodes.every((node) => cluster.node(node).isUp())).toBe(true);
   },
 );
 
 test('starting a change without a live majority violates liveness-leader (§6)', async () => {
-  const asked = ask(proveLivenessDuringChange, { size: 3, rules: { canDecide: () => true } });
-  await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-leader' } });
+  const checking = runCheck(checkLivenessDuringChange, {
+    size: 3,
+    rules: { newVotersRespond: () => true },
+  });
+  await expect(checking).rejects.toMatchObject({ violation: { invariant: 'liveness-leader' } });
 });
 
 test('a leader under load transfers leadership and leaves within an election timeout (thesis §3.10, §4.2.2)', async () => {
-  const { configuration, leader } = await ask(proveHandOver, { size: 4 });
+  const { configuration, leader } = await runCheck(checkLeadershipTransfer, { size: 4 });
   expect(configuration.voters).toHaveLength(3);
   expect(configuration.voters).toContain(leader);
 });
 
 test('a leader that keeps appending while it leaves violates liveness-hand-over', async () => {
-  const asked = ask(proveHandOver, { size: 4, rules: { mayAppendCommands: () => true } });
-  await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-hand-over' } });
+  const checking = runCheck(checkLeadershipTransfer, {
+    size: 4,
+    rules: { mayAppendCommands: () => true },
+  });
+  await expect(checking).rejects.toMatchObject({ violation: { invariant: 'liveness-hand-over' } });
 });
 
 test('there is no transfer bound if network and disk latency exceed the election timeout', () => {
   const sync = { minNs: 0, maxNs: SECOND };
-  expect(handOverBoundNs(QUICK_RESTARTS)).toBeGreaterThan(0);
+  expect(transferBoundNs(QUICK_RESTARTS)).toBeGreaterThan(0);
   const slow = { ...QUICK_RESTARTS, disk: { ...QUICK_RESTARTS.disk, sync } };
-  expect(handOverBoundNs(slow)).toBeUndefined();
+  expect(transferBoundNs(slow)).toBeUndefined();
 });

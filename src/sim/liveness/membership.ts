@@ -2,7 +2,7 @@ import type { NodeId as Name } from '../../contracts/names.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
-import { followedLeader, proveLiveness } from './liveness.ts';
+import { followedLeader, checkLiveness } from './liveness.ts';
 import type { Simulation } from '../simulation.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { Simulation } from '../simulation.ts';
  * live majority. The running quorum must keep serving (Raft §6; etcd has the same check). The
  * stopped nodes are restarted afterwards.
  */
-export async function proveLivenessDuringChange(
+export async function checkLivenessDuringChange(
   sim: Simulation,
   cluster: SimCluster,
 ): Promise<void> {
@@ -21,19 +21,19 @@ export async function proveLivenessDuringChange(
   const living = [leader];
   const down: NodeId[] = [];
   for (const voter of voters.filter((one) => one !== leader)) {
-    (cluster.canBear([...damaged, ...down, voter]) ? down : living).push(voter);
+    (cluster.hasQuorumWithout([...damaged, ...down, voter]) ? down : living).push(voter);
   }
   if (down.length === 0) return;
   for (const node of down) cluster.node(node).stop({ type: 'killed' });
   // Only half of these voters are up, which is not a majority.
   const wished = [...down, ...living.slice(0, down.length)];
-  await ask(sim, cluster, { via: leader, voters: wished });
-  await proveLiveness(sim, cluster);
+  await requestChange(sim, cluster, { via: leader, voters: wished });
+  await checkLiveness(sim, cluster);
   for (const node of down) cluster.node(node).start();
 }
 
 /** Requests a change and waits until it is answered or has had time to start. */
-async function ask(
+async function requestChange(
   sim: Simulation,
   cluster: SimCluster,
   { via, voters }: { readonly via: NodeId; readonly voters: readonly NodeId[] },

@@ -4,11 +4,11 @@ import { SECOND } from '../../lib/duration.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
-import { followedLeader, missed, standings } from './liveness.ts';
-import { isBearable } from '../faults/membership.ts';
+import { followedLeader, failWithViolation, describeNodes } from './liveness.ts';
+import { hasHealthyMajority } from '../faults/membership.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
-import { isSteady } from './steadiness.ts';
+import { guaranteesStableLeader } from './stable-leader.ts';
 
 /** Enough writers that some entry is always unreplicated. */
 const WRITERS = 12;
@@ -22,7 +22,7 @@ const ELECTIONS_MAX = 4;
  *
  * @returns undefined if a transfer may take as long as an election timeout
  */
-export function handOverBoundNs({
+export function transferBoundNs({
   latency,
   turnNs,
   disk,
@@ -30,20 +30,20 @@ export function handOverBoundNs({
   node,
 }: SimProfile): number | undefined {
   const { minNs } = node.nextElectionTimeout ?? node.electionTimeout;
-  const patienceNs = minNs / (1 + driftPpmMax / 1e6);
+  const timeoutNs = minNs / (1 + driftPpmMax / 1e6);
   const syncNs = disk.sync.maxNs + (disk.write?.maxNs ?? 0);
   const neededNs = 3 * (latency.maxNs + 2 * turnNs) + 4 * syncNs;
-  return neededNs < patienceNs ? patienceNs : undefined;
+  return neededNs < timeoutNs ? timeoutNs : undefined;
 }
 
 /**
  * Transfers leadership under load and then removes the new leader from the cluster. Each time, a
  * successor must lead within an election timeout, or the run ends with `liveness-hand-over`.
  */
-export async function proveHandOver(sim: Simulation, cluster: SimCluster): Promise<void> {
+export async function checkLeadershipTransfer(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile } = cluster;
-  const boundNs = handOverBoundNs(profile);
-  if (boundNs === undefined || !isSteady(profile)) return;
+  const boundNs = transferBoundNs(profile);
+  if (boundNs === undefined || !guaranteesStableLeader(profile)) return;
   const work = { isOver: false };
   const writers = Array.from({ length: WRITERS }, (_, i) => write(sim, cluster, i, work));
   for (const handOver of [transfer, leave]) {
@@ -71,7 +71,7 @@ const leave: HandOver = (sim, cluster, leader) => {
     (node) => configuration.voters.includes(nodeId(node)) && String(node) !== leader,
   );
   const areUp = staying.every((node) => cluster.node(node).isServing);
-  if (isJoint(configuration) || !areUp || !isBearable(cluster, staying)) return false;
+  if (isJoint(configuration) || !areUp || !hasHealthyMajority(cluster, staying)) return false;
   const deadlineNs = ELECTIONS_MAX * profile.node.electionTimeout.maxNs;
   const random = sim.random('hand over');
   void cluster.changeMembers(name(leader), staying, { deadlineNs, random });
@@ -117,13 +117,13 @@ async function watch(
   const leftNs = sim.now();
   while (cluster.leader === undefined) {
     if (sim.now() - leftNs >= boundNs) {
-      return missed(sim, {
+      return failWithViolation(sim, {
         invariant: 'liveness-hand-over',
         section: 'thesis §3.10, §4.2.2',
         sentence:
           `${leader} gave up its leadership under load, and there was no leader for ` +
           `${(boundNs / SECOND).toFixed(3)} s, as if no transfer had taken place ` +
-          `(${standings(cluster)})`,
+          `(${describeNodes(cluster)})`,
         atNs: sim.now(),
         nodes: [leader],
       });

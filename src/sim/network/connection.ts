@@ -1,27 +1,27 @@
-import type { Crossing } from './link-gate.ts';
+import type { Packet } from './link-gate.ts';
 import type { Simulation } from '../simulation.ts';
 
-export interface ConnectionParts {
+export interface ConnectionOptions {
   readonly sim: Simulation;
   /** Draws the arrival time of a message that is sent now. */
   readonly flightNs: () => number;
-  readonly enter: (crossing: Crossing) => void;
+  readonly enter: (crossing: Packet) => void;
   readonly deliver: (bytes: Uint8Array) => void;
   /** Called when a message arrives for a connection that the receiver does not know. */
   readonly refused: (message: Message) => void;
-  readonly happened: (kind: MessageHappening, message: Uint8Array) => void;
+  readonly happened: (kind: MessageEventKind, message: Uint8Array) => void;
   /** Called when the sender is gone and no message is left in flight. */
   readonly isOver: (connection: SimConnection) => void;
 }
 
-export type MessageHappening = 'message-held' | 'message-overtaken' | 'message-dropped';
+export type MessageEventKind = 'message-held' | 'message-overtaken' | 'message-dropped';
 
 /**
  * A simulated one-way TCP connection. It delivers messages in order and once each until it ends.
  * `link-trouble.ts` adds loss, duplication and reordering.
  */
 export class SimConnection {
-  readonly #options: ConnectionParts;
+  readonly #options: ConnectionOptions;
   /** Whether the accepting process is alive and the connection has not been reset. */
   isReceiving = true;
   /** Whether the sender knows that the connection is closed. */
@@ -39,8 +39,8 @@ export class SimConnection {
   /** The time since which the send buffer has been full without any acknowledgement. */
   #fullSinceNs = Infinity;
 
-  constructor(parts: ConnectionParts) {
-    this.#options = parts;
+  constructor(options: ConnectionOptions) {
+    this.#options = options;
   }
 
   /** Whether some sent bytes have not been acknowledged. */
@@ -84,7 +84,7 @@ export class SimConnection {
 
   arrive(message: Message): boolean {
     const { bytes, number } = message;
-    const isTaken = this.isReceiving && !message.isForsaken;
+    const isTaken = this.isReceiving && !message.isAbandoned;
     if (isTaken) {
       this.#unacknowledgedBytes -= bytes.length;
       this.#fullSinceNs = Infinity;
@@ -127,7 +127,7 @@ export class SimConnection {
   }
 }
 
-export class Message implements Crossing {
+export class Message implements Packet {
   readonly connection: SimConnection;
   readonly bytes: Uint8Array;
   /** The sequence number on the connection, starting at 1. */
@@ -152,7 +152,7 @@ export class Message implements Crossing {
   }
 
   /** Whether the message was held and its sender lost power before it could retransmit. */
-  get isForsaken(): boolean {
+  get isAbandoned(): boolean {
     return this.#isHeld && this.connection.isSenderOff;
   }
 
@@ -171,7 +171,7 @@ export class Message implements Crossing {
 }
 
 /** A TCP control packet that opens, accepts, refuses or resets a connection. */
-export class Sign implements Crossing {
+export class ControlPacket implements Packet {
   readonly size = 0;
   readonly #flightNs: () => number;
   readonly #arrive: () => void;

@@ -9,12 +9,15 @@ import type { Simulation } from '../simulation.ts';
  *
  * @param link - looks up a link; throws InvariantError if it does not exist
  */
-export function controlOf(sim: Simulation, link: (from: string, to: string) => Link): LinkControl {
+export function makeLinkControl(
+  sim: Simulation,
+  link: (from: string, to: string) => Link,
+): LinkControl {
   /** The heal function of each active fault, in injection order. */
   const heals = new Set<() => void>();
   const named = (names: readonly Name[]): readonly Link[] =>
     names.map(({ from, to }) => link(from, to));
-  const begun = (end: () => void): AsyncDisposable => {
+  const registerHeal = (end: () => void): AsyncDisposable => {
     heals.add(end);
     return {
       [Symbol.asyncDispose]: async () => {
@@ -28,14 +31,14 @@ export function controlOf(sim: Simulation, link: (from: string, to: string) => L
     async cut(names) {
       const some = named(names);
       for (const one of some) one.gate.cut();
-      return begun(() => some.forEach((one) => one.heal()));
+      return registerHeal(() => some.forEach((one) => one.heal()));
     },
     async slow(names, delay) {
       const some = named(names);
       // Delays are identified by object identity, so each fault needs its own copy.
       const own = { ...delay };
       for (const one of some) one.gate.slow(own);
-      return begun(() => some.forEach((one) => one.gate.hurry(own)));
+      return registerHeal(() => some.forEach((one) => one.gate.removeDelay(own)));
     },
     reset: async (names) => reset(named(names)),
     async resetEvery(names, everyNs) {
@@ -47,7 +50,7 @@ export function controlOf(sim: Simulation, link: (from: string, to: string) => L
         sim.after(everyNs, again);
       };
       again();
-      return begun(() => {
+      return registerHeal(() => {
         isOn = false;
       });
     },

@@ -4,7 +4,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** A message or a control packet in flight on a link. */
-export interface Crossing {
+export interface Packet {
   /** The payload size, which is 0 for control packets. */
   readonly size: number;
   /** Draws the arrival time for a packet that is sent now. */
@@ -15,8 +15,8 @@ export interface Crossing {
   hold(): boolean;
 }
 
-interface Waiting {
-  readonly crossing: Crossing;
+interface DelayedPacket {
+  readonly packet: Packet;
   dueNs: number;
   /** False if the packet was released early because the delay ended. */
   isDelayed: boolean;
@@ -36,9 +36,9 @@ export class LinkGate {
   /** The longest active delay. */
   #delay: LinkDelay | undefined;
   /** The delayed packets, in arrival order. */
-  #waiting: Waiting[] = [];
+  #waiting: DelayedPacket[] = [];
   #pumpsAtNs = Infinity;
-  #held: { readonly crossing: Crossing; readonly isDelayed: boolean }[] = [];
+  #held: { readonly packet: Packet; readonly isDelayed: boolean }[] = [];
   readonly #counters = {
     forwardedBytes: 0,
     heldBytes: 0,
@@ -65,10 +65,10 @@ export class LinkGate {
     this.#counters[what] += 1;
   }
 
-  enter(crossing: Crossing): void {
-    if (this.#delay === undefined && this.#waiting.length === 0) this.#setOut(crossing, false);
+  enter(packet: Packet): void {
+    if (this.#delay === undefined && this.#waiting.length === 0) this.#setOut(packet, false);
     else {
-      this.#waiting.push({ crossing, dueNs: this.#dueNs(), isDelayed: this.#delay !== undefined });
+      this.#waiting.push({ packet, dueNs: this.#dueNs(), isDelayed: this.#delay !== undefined });
       this.#pump();
     }
   }
@@ -89,7 +89,7 @@ export class LinkGate {
     beforeRelease();
     const held = this.#held;
     this.#held = [];
-    for (const { crossing, isDelayed } of held) this.#pass(crossing, isDelayed);
+    for (const { packet, isDelayed } of held) this.#pass(packet, isDelayed);
   }
 
   /** @param delay - identified by object identity */
@@ -99,7 +99,7 @@ export class LinkGate {
   }
 
   /** Removes a delay. Waiting packets are then due no later than a newly sent one. */
-  hurry(delay: LinkDelay): void {
+  removeDelay(delay: LinkDelay): void {
     this.#delays.delete(delay);
     this.#delay = longest(this.#delays);
     const { delayNs, jitterNs } = this.#delay ?? { delayNs: 0, jitterNs: 0 };
@@ -123,9 +123,9 @@ export class LinkGate {
   #pump(): void {
     const nowNs = this.#sim.now();
     let gone = 0;
-    for (const { crossing, dueNs, isDelayed } of this.#waiting) {
+    for (const { packet, dueNs, isDelayed } of this.#waiting) {
       if (dueNs > nowNs) break;
-      this.#setOut(crossing, isDelayed);
+      this.#setOut(packet, isDelayed);
       gone += 1;
     }
     if (gone > 0) this.#waiting = this.#waiting.slice(gone);
@@ -139,19 +139,19 @@ export class LinkGate {
     });
   }
 
-  #setOut(crossing: Crossing, isDelayed: boolean): void {
-    this.#sim.at(crossing.arrivalNs(), () => {
-      if (this.isOpen) return this.#pass(crossing, isDelayed);
-      if (!crossing.hold()) return;
-      this.#counters.heldBytes += crossing.size;
-      this.#held.push({ crossing, isDelayed });
+  #setOut(packet: Packet, isDelayed: boolean): void {
+    this.#sim.at(packet.arrivalNs(), () => {
+      if (this.isOpen) return this.#pass(packet, isDelayed);
+      if (!packet.hold()) return;
+      this.#counters.heldBytes += packet.size;
+      this.#held.push({ packet, isDelayed });
     });
   }
 
-  #pass(crossing: Crossing, isDelayed: boolean): void {
-    if (!crossing.arrive()) return;
-    this.#counters.forwardedBytes += crossing.size;
-    if (isDelayed) this.#counters.delayedBytes += crossing.size;
+  #pass(packet: Packet, isDelayed: boolean): void {
+    if (!packet.arrive()) return;
+    this.#counters.forwardedBytes += packet.size;
+    if (isDelayed) this.#counters.delayedBytes += packet.size;
   }
 }
 

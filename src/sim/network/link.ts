@@ -2,17 +2,17 @@ import type { LinkTraffic } from '../../contracts/cluster.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
-import type { HappeningKind } from '../coverage/names.ts';
-import { SimConnection, Sign } from './connection.ts';
+import type { EnvironmentEventKind } from '../coverage/names.ts';
+import { SimConnection, ControlPacket } from './connection.ts';
 import { LinkGate } from './link-gate.ts';
-import { LinkTroubles } from './link-trouble.ts';
-import type { Happening } from '../observer.ts';
+import { MessageFaults } from './message-faults.ts';
+import type { EnvironmentEvent } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** These timings match the real transport. */
 const BACKOFF_NS = { first: 20 * MILLISECOND, max: 500 * MILLISECOND };
-const LASTING_NS = SECOND;
+const STABLE_CONNECTION_NS = SECOND;
 const DIAL_TIMEOUT_NS = SECOND;
 const STALL_TIMEOUT_NS = 5 * SECOND;
 /** The longest time until a TCP retransmission discovers a half-open connection. */
@@ -33,7 +33,7 @@ export interface Endpoint {
   whenRunning(act: () => void): void;
 }
 
-export interface LinkParts {
+export interface LinkOptions {
   readonly sim: Simulation;
   readonly latency: RangeNs;
   /** The bytes that a blocked connection can buffer. */
@@ -42,7 +42,7 @@ export interface LinkParts {
   readonly random: Random;
   readonly from: Endpoint;
   readonly to: Endpoint;
-  readonly happened: (what: Happening) => void;
+  readonly happened: (what: EnvironmentEvent) => void;
 }
 
 /**
@@ -51,8 +51,8 @@ export interface LinkParts {
  */
 export class Link {
   readonly gate: LinkGate;
-  readonly troubles: LinkTroubles = new LinkTroubles();
-  readonly #options: LinkParts;
+  readonly troubles: MessageFaults = new MessageFaults();
+  readonly #options: LinkOptions;
   readonly #latency: Random;
   readonly #dials: Random;
   /** The connections that `to` has accepted and that have not ended. */
@@ -64,11 +64,11 @@ export class Link {
   #dial = 0;
   #backoffNs = BACKOFF_NS.first;
 
-  constructor(parts: LinkParts) {
-    this.#options = parts;
-    this.#latency = parts.random.fork('latency');
-    this.#dials = parts.random.fork('dials');
-    this.gate = new LinkGate(parts.sim, parts.random.fork('jitter'));
+  constructor(options: LinkOptions) {
+    this.#options = options;
+    this.#latency = options.random.fork('latency');
+    this.#dials = options.random.fork('dials');
+    this.gate = new LinkGate(options.sim, options.random.fork('jitter'));
   }
 
   get from(): NodeId {
@@ -130,7 +130,7 @@ export class Link {
       this.#giveUp(connection);
       return false;
     }
-    const fate = this.troubles.fateOf(bytes[0] === 0);
+    const fate = this.troubles.drawOutcome(bytes[0] === 0);
     if (fate.isLost) this.#emitMessageEvent('message-lost', bytes);
     else connection.send(bytes, fate.lateNs);
     if (fate.copyLateNs === undefined) return true;
@@ -273,20 +273,20 @@ export class Link {
     const lastedNs = sim.now() - this.#connectedAtNs;
     from.whenRunning(() => {
       from.disconnected(this.to);
-      if (lastedNs >= LASTING_NS) this.#backoffNs = BACKOFF_NS.first;
+      if (lastedNs >= STABLE_CONNECTION_NS) this.#backoffNs = BACKOFF_NS.first;
       if (dial === this.#dial) this.#dialLater();
     });
   }
 
   #sendControl(arrive: () => void): void {
-    this.gate.enter(new Sign(() => this.#flightNs(), arrive));
+    this.gate.enter(new ControlPacket(() => this.#flightNs(), arrive));
   }
 
-  #emitMessageEvent(kind: HappeningKind, message: Uint8Array): void {
+  #emitMessageEvent(kind: EnvironmentEventKind, message: Uint8Array): void {
     this.#options.happened({ kind, node: this.to, detail: `from ${this.from}`, message });
   }
 
-  #emit(kind: HappeningKind, node: NodeId, detail: string): void {
+  #emit(kind: EnvironmentEventKind, node: NodeId, detail: string): void {
     this.#options.happened({ kind, node, detail });
   }
 }

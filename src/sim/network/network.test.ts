@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nodeId as name } from '../../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { LATENCY, LoneNetwork } from '../testing/lone-network.ts';
+import { LATENCY, NetworkFixture } from '../testing/network-fixture.ts';
 
 const n = (number: number) => name(`n${number}`);
 const link = (from: number, to: number) => ({ from: n(from), to: n(to) });
@@ -10,8 +10,8 @@ const range = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
 /** Creates a network and waits until all nodes are connected. */
-async function connected(size = 2, options?: { bufferBytes?: number }): Promise<LoneNetwork> {
-  const lone = new LoneNetwork('connected', size, options);
+async function connected(size = 2, options?: { bufferBytes?: number }): Promise<NetworkFixture> {
+  const lone = new NetworkFixture('connected', size, options);
   await lone.pass(2 * LATENCY.maxNs);
   return lone;
 }
@@ -34,7 +34,7 @@ test('messages arrive in order, once each, within the latency range', async () =
 });
 
 test('send returns false until the connection is established', async () => {
-  const lone = new LoneNetwork('early', 2);
+  const lone = new NetworkFixture('early', 2);
   expect(lone.send('n1', 'n2', 1)).toBe(false);
   await lone.pass(2 * LATENCY.maxNs);
   expect(lone.send('n1', 'n2', 2)).toBe(true);
@@ -113,7 +113,7 @@ test('an idle half-open connection is detected by the first message after the po
 });
 
 test('an unanswered dial times out after one second and is retried', async () => {
-  const lone = new LoneNetwork('nobody', 2);
+  const lone = new NetworkFixture('nobody', 2);
   lone.stop('n2', 'off');
   await lone.pass(4 * SECOND);
   expect(lone.count('dial-timed-out')).toBeGreaterThanOrEqual(2);
@@ -357,7 +357,7 @@ test('messages arrive in order and at most once under any cuts, delays and reset
   let lost = 0;
   for (let seed = 1; seed <= 30; seed++) {
     const random = makeRandom(`order/${seed}`);
-    const lone = new LoneNetwork(`order/${seed}`, 2);
+    const lone = new NetworkFixture(`order/${seed}`, 2);
     const { control } = lone.network;
     const faults: AsyncDisposable[] = [];
     let accepted = 0;

@@ -2,22 +2,22 @@ import type { LinkControl } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
-import { controlOf } from './link-control.ts';
-import type { MessageTrouble } from './link-trouble.ts';
+import { makeLinkControl } from './link-control.ts';
+import type { MessageFault } from './message-faults.ts';
 import { type Endpoint, Link } from './link.ts';
-import type { Happening } from '../observer.ts';
+import type { EnvironmentEvent } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** The default send buffer size. */
 const BUFFER_BYTES = 64 * 1024;
 
-export interface SimNetworkParts {
+export interface SimNetworkOptions {
   readonly sim: Simulation;
   readonly latency: RangeNs;
   /** See `LinkOptions`. Defaults to 64 KiB. */
   readonly bufferBytes?: number | undefined;
-  readonly happened: (what: Happening) => void;
+  readonly happened: (what: EnvironmentEvent) => void;
 }
 
 /** The simulated links between nodes, with the faults of a real cluster and message faults. */
@@ -25,14 +25,14 @@ export class SimNetwork {
   readonly control: LinkControl;
   /** Whether a fault has injected an invalid message. Otherwise such a message is a bug. */
   hasInvalidMessages = false;
-  readonly #options: SimNetworkParts;
+  readonly #options: SimNetworkOptions;
   readonly #endpoints: Endpoint[] = [];
   /** The links by sender and receiver. */
   readonly #links = new Map<string, Map<string, Link>>();
 
-  constructor(parts: SimNetworkParts) {
-    this.#options = parts;
-    this.control = controlOf(parts.sim, (from, to) => this.link(from, to));
+  constructor(options: SimNetworkOptions) {
+    this.#options = options;
+    this.control = makeLinkControl(options.sim, (from, to) => this.link(from, to));
   }
 
   /** Adds a node and creates its links to all existing nodes. */
@@ -75,7 +75,7 @@ export class SimNetwork {
    */
   trouble(
     { from, to }: { readonly from: string; readonly to: string },
-    trouble: MessageTrouble,
+    trouble: MessageFault,
     random: Random,
   ): () => void {
     return this.link(from, to).troubles.add(trouble, random);

@@ -31,25 +31,25 @@ function workloadOf({ workload }: ScenarioLoad): Workload {
 }
 
 /** Starts the clients of a scenario. They run until `ended` is aborted. */
-export function clientsOf(
+export function startClients(
   load: ScenarioLoad,
-  parts: {
+  options: {
     readonly sim: Simulation;
     readonly cluster: SimCluster;
     readonly ports: ClientPorts;
     readonly ended: AbortSignal;
   },
 ): Clients {
-  const { sim, cluster, ports, ended } = parts;
+  const { sim, cluster, ports, ended } = options;
   if (load.operations !== undefined) {
     const kind = kindOfClients(load);
     const connect = (node: Name, atNs: number): Client => cluster.connect(node, `at/${atNs}`, kind);
-    const { lookAt } = workloadOf(load);
+    const { finalReadsFor } = workloadOf(load);
     return performScript(load.operations, {
       ...ports,
       connect,
       nodes: cluster.nodes,
-      lookAt,
+      lookAt: finalReadsFor,
       ended,
     });
   }
@@ -66,7 +66,7 @@ export function clientsOf(
   const working = interpret({
     ...ports,
     generator,
-    pace: paceOf(sim, load),
+    pace: makePace(sim, load),
     nodes: cluster.nodes,
     concurrency: load.concurrency,
     signal: ended,
@@ -74,7 +74,7 @@ export function clientsOf(
   return { working, finalReads: () => generator.finalReads() };
 }
 
-function paceOf(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): Pace {
+function makePace(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): Pace {
   if (ratePerSecond !== null) return openLoop(sim, ratePerSecond);
   return thinkNs === 0 ? closedLoop() : thinkingLoop(sim, thinkNs, sim.random('thinking'));
 }

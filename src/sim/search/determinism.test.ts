@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { Trace } from '../trace/trace.ts';
-import { digestOf, drawScenario, runSeed } from './index.ts';
+import { digestRun, drawScenario, runSeed } from './index.ts';
 import { nodesOf } from './scenario.ts';
-import { tracedOnThread } from './testing/traced-on-thread.ts';
+import { traceOnThread } from './testing/traced-on-thread.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
@@ -65,24 +65,26 @@ const BANS: readonly { readonly pattern: RegExp; readonly why: string }[] = [
 /** These files race only simulated promises, whose order is deterministic. */
 const RACES = new Set(['src/harness/interpreter/interpreter.ts']);
 
-function unsafe(path: string, source: string): string[] {
+function findNondeterminism(path: string, source: string): string[] {
   const code = source.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
   const found = BANS.filter(({ pattern }) => pattern.test(code)).map(({ why }) => `${path} ${why}`);
   if (/\bPromise\.race\b/.test(code) && !RACES.has(path)) found.push(`${path} has a race`);
   return found;
 }
 
-const files = SIMULATED.flatMap((room) =>
-  readdirSync(join(ROOT, room), { recursive: true, encoding: 'utf8' })
+const files = SIMULATED.flatMap((directory) =>
+  readdirSync(join(ROOT, directory), { recursive: true, encoding: 'utf8' })
     .filter(
       (file) =>
         file.endsWith('.ts') && !/\.test\.ts$|(^|\/)(testing|testdata|process)\//.test(file),
     )
-    .map((file) => `${room}/${file}`),
+    .map((file) => `${directory}/${file}`),
 ).filter((file) => !SHELL.some((path) => file.startsWith(path)));
 
 test('no code inside a simulation uses real clocks, global randomness, the host or an unstable order', () => {
-  const found = files.flatMap((file) => unsafe(file, readFileSync(join(ROOT, file), 'utf8')));
+  const found = files.flatMap((file) =>
+    findNondeterminism(file, readFileSync(join(ROOT, file), 'utf8')),
+  );
   expect(found).toEqual([]);
   expect(files.length).toBeGreaterThan(100);
 });
@@ -99,8 +101,8 @@ test.each<[string, string]>([
   ['a race', 'await Promise.race([a, b]);'],
   ['the locale', 'names.sort((a, b) => a.localeCompare(b))'],
 ])('the determinism scan flags code that uses %s', (_, source) => {
-  expect(unsafe('src/sim/x.ts', source)).toHaveLength(1);
-  expect(unsafe('src/sim/x.ts', `// ${source}`)).toEqual([]);
+  expect(findNondeterminism('src/sim/x.ts', source)).toHaveLength(1);
+  expect(findNondeterminism('src/sim/x.ts', `// ${source}`)).toEqual([]);
 });
 
 test('a seed produces the same events and trace regardless of the order in which seeds run', async () => {
@@ -119,7 +121,7 @@ test('a seed produces the same events and trace regardless of the order in which
         }),
       ],
     });
-    const digest = digestOf(history, events);
+    const digest = digestRun(history, events);
     expect(trace.length).toBeGreaterThan(100);
     runs.push({ seed, digest, events, simulatedNs, violation, coverage, trace });
   }
@@ -146,13 +148,13 @@ async function traceOf(yieldToEventLoop?: () => Promise<void>): Promise<string> 
 }
 
 test('yielding to the event loop does not change a run', async () => {
-  let breaths = 0;
-  const breathing = await traceOf(async () => {
-    breaths += 1;
+  let yields = 0;
+  const withYields = await traceOf(async () => {
+    yields += 1;
     await new Promise((resolve) => setTimeout(resolve, 0));
   });
-  expect(breaths).toBeGreaterThan(1);
-  expect(breathing).toBe(await traceOf());
+  expect(yields).toBeGreaterThan(1);
+  expect(withYields).toBe(await traceOf());
 });
 
 test('a run aborts when its yield callback throws', async () => {
@@ -164,6 +166,6 @@ test('a seed produces the same trace on worker threads as on the main thread', a
   const here = await traceOf();
   expect(here.length).toBeGreaterThan(100_000);
   const { seed, constraints } = TRACED;
-  const there = await Promise.all([1, 2].map(() => tracedOnThread(seed, constraints)));
+  const there = await Promise.all([1, 2].map(() => traceOnThread(seed, constraints)));
   expect(there.map((trace) => trace === here)).toEqual([true, true]);
 });

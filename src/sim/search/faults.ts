@@ -14,7 +14,7 @@ import type { FaultKind, PinnedFault, ScheduledFault } from './scenario.ts';
 /** Called when a nemesis fault starts, with its resolved victims. */
 export type OnInjected = (fault: ScheduledFault, resolved: ResolvedFault) => void;
 
-interface Happen {
+interface FaultRunOptions {
   readonly ended: AbortSignal;
   readonly observer: Required<SimObserver>;
   readonly onInjected: OnInjected;
@@ -27,23 +27,23 @@ interface Happen {
  * A fault whose victims cannot be resolved, for example without a leader, is skipped rather than
  * delayed, so that one fault never shifts another.
  */
-export async function letHappen(
+export async function runFault(
   sim: Simulation,
   cluster: SimCluster,
   fault: ScheduledFault,
-  { ended, observer, onInjected }: Happen,
+  { ended, observer, onInjected }: FaultRunOptions,
 ): Promise<void> {
   await sim.sleep(fault.atNs, ended);
   if (ended.aborted) return;
   await using inForce = new AsyncDisposableStack();
-  const tell = (resolved?: ResolvedFault): void => {
-    const detail = describe(fault.what, resolved);
+  const reportStart = (resolved?: ResolvedFault): void => {
+    const detail = describeFault(fault.what, resolved);
     observer.happened({ kind: 'fault-began', detail });
     inForce.defer(() => observer.happened({ kind: 'fault-ended', detail }));
   };
-  if (fault.what.type !== 'nemesis') tell();
+  if (fault.what.type !== 'nemesis') reportStart();
   const onResolved = (resolved: ResolvedFault): void => {
-    tell(resolved);
+    reportStart(resolved);
     onInjected(fault, resolved);
   };
   const random = makeRandom(fault.seed);
@@ -53,7 +53,7 @@ export async function letHappen(
 }
 
 /** Describes a fault for traces, for example as `disk slow, leader`. */
-export function describe(what: FaultKind, resolved?: ResolvedFault): string {
+export function describeFault(what: FaultKind, resolved?: ResolvedFault): string {
   if (what.type === 'nemesis') {
     const how = resolved === undefined ? '' : ` ${formatValue(resolved.value)}`;
     return `${what.kind}:${what.shape}${how}`;
@@ -63,13 +63,13 @@ export function describe(what: FaultKind, resolved?: ResolvedFault): string {
     case 'network': {
       const { links, trouble } = fault;
       const which =
-        'of' in links ? `${links.direction} by ${who(links.of)}` : `${links.count} links`;
+        'of' in links ? `${links.direction} by ${formatVictims(links.of)}` : `${links.count} links`;
       return `network ${trouble.type}, ${which}`;
     }
     case 'clock':
-      return `clock ${fault.change.type}, ${who(fault.victims)}`;
+      return `clock ${fault.change.type}, ${formatVictims(fault.victims)}`;
     case 'crash':
-      return `crash ${fault.moment} ${fault.call} (${fault.how}), ${who(fault.victims)}`;
+      return `crash ${fault.moment} ${fault.call} (${fault.how}), ${formatVictims(fault.victims)}`;
     case 'membership': {
       const { aim } = fault;
       if (aim.type === 'set') return `members ${aim.voters.join(' ')}`;
@@ -85,19 +85,19 @@ export function describe(what: FaultKind, resolved?: ResolvedFault): string {
     case 'mute-leader':
       return `mute ${fault.once === 'changing-members' ? 'leaders that change members' : 'new leaders'}`;
     case 'power-failure':
-      return `power failure, ${who(fault.victims)}`;
+      return `power failure, ${formatVictims(fault.victims)}`;
     case 'transfer':
-      return `transfer to ${fault.to === undefined ? 'another node' : who(fault.to)}`;
+      return `transfer to ${fault.to === undefined ? 'another node' : formatVictims(fault.to)}`;
     case 'absurd-term':
-      return `absurd term, ${who(fault.victims)}`;
+      return `absurd term, ${formatVictims(fault.victims)}`;
     case 'copied-directory':
-      return `copied directory, ${who(fault.victims)}`;
+      return `copied directory, ${formatVictims(fault.victims)}`;
     case 'forged-values':
       return 'values that contain forged WAL batches';
     case 'lost-directory':
-      return `lost directory, ${who(fault.victims)}`;
+      return `lost directory, ${formatVictims(fault.victims)}`;
     case 'disk':
-      return `disk ${fault.trouble.type}, ${who(fault.victims)}`;
+      return `disk ${fault.trouble.type}, ${formatVictims(fault.victims)}`;
     default:
       return assertNever(fault);
   }
@@ -113,7 +113,7 @@ function formatValue(json: Json): string {
   return `(${fields.join(' ')})`;
 }
 
-function who(victims: Victims): string {
+function formatVictims(victims: Victims): string {
   return typeof victims === 'string' ? victims : victims.join(' ');
 }
 
@@ -124,7 +124,7 @@ export async function healAll(cluster: SimCluster): Promise<void> {
   cluster.startAll();
 }
 
-interface Injecting {
+interface InjectionContext {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
   readonly random: Random;
@@ -132,7 +132,7 @@ interface Injecting {
 }
 
 async function inject(
-  { sim, cluster, random, onResolved }: Injecting,
+  { sim, cluster, random, onResolved }: InjectionContext,
   what: FaultKind,
 ): Promise<AsyncDisposable | undefined> {
   switch (what.type) {
@@ -140,7 +140,7 @@ async function inject(
       const nemesis = defined(nemeses.get(what.kind), `nemesis ${what.kind} exists`);
       const resolved =
         what.pinned === undefined ? resolve(cluster, what, random) : resolvedFault(what.pinned);
-      if (resolved === undefined || !namesKnown(cluster.nodes, what.kind, resolved)) {
+      if (resolved === undefined || !namesExistingNodes(cluster.nodes, what.kind, resolved)) {
         return undefined;
       }
       onResolved(resolved);
@@ -157,7 +157,7 @@ async function inject(
  * Returns whether a fault's value is valid and names only existing nodes. Shrinking may have
  * removed a node, and faults on that node are then skipped.
  */
-export function namesKnown(
+export function namesExistingNodes(
   nodes: readonly string[],
   kind: string,
   resolved: ResolvedFault,
@@ -179,7 +179,7 @@ function resolve(
 ): ResolvedFault | undefined {
   const { nodes, configuration, membership } = cluster;
   const voters = nodes.filter((node) => configuration.voters.some((id) => id === String(node)));
-  const shape = shapeOf(what);
+  const shape = findShape(what);
   const { nodesMin, sparesMin = 0 } = shape;
   const { first } = membership;
   if (voters.length < nodesMin || nodes.length - first.length < sparesMin) return undefined;
@@ -192,7 +192,7 @@ export function resolvedFault({ victims, value }: PinnedFault): ResolvedFault {
 }
 
 /** @throws InvariantError if the shape does not exist; files are validated when they are read */
-export function shapeOf({ kind, shape }: { kind: string; shape: string }): NemesisShape {
+export function findShape({ kind, shape }: { kind: string; shape: string }): NemesisShape {
   const nemesis = defined(nemeses.get(kind), `nemesis ${kind} exists`);
   const found = nemesis.shapes.find((one) => one.shape === shape);
   return defined(found, `${kind} has a shape ${shape}`);

@@ -1,12 +1,17 @@
 export { readCorpus, runCorpus } from './corpus.ts';
-export { type DefectHunt, huntDefect } from './defect-hunt.ts';
-export { planted, soughtWith } from './planted.ts';
+export { type DefectSearchResult, searchForDefect } from './defect-search.ts';
+export { plantDefect, constrainForDefect } from './planted.ts';
 export { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
-export { digestOf, runSeed } from './run-seed.ts';
+export { digestRun, runSeed } from './run-seed.ts';
 export { nodesOf, type Scenario } from './scenario.ts';
 export { readScenarioFile, scenarioJson, validateScenario } from './scenario-file.ts';
-export { hunt, type HuntOptions, type HuntProgress, type HuntResult } from './search.ts';
+export {
+  searchSeeds,
+  type SearchOptions,
+  type SearchProgress,
+  type SearchResult,
+} from './search.ts';
 export { shrink, SHRINK_BUDGET } from './shrink/shrink.ts';
-export type { ScheduleSize, ShrinkOptions, Shrunk } from './shrink/shrink.ts';
+export type { ScheduleSize, ShrinkOptions, ShrinkResult } from './shrink/shrink.ts';
 export { type Constraints, drawScenario } from './swarm/swarm.ts';
-export { simulated } from './workloads.ts';
+export { SIMULATED_WORKLOADS } from './workloads.ts';

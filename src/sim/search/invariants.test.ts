@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import type { SimFault } from '../faults/faults.ts';
-import { planted } from './planted.ts';
+import { plantDefect } from './planted.ts';
 import { runScenario } from './run-scenario.ts';
 import type { Scenario, ScheduledFault } from './scenario.ts';
-import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
+import { QUICK_RESTARTS } from '../testing/test-profile.ts';
 
 const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max * MILLISECOND });
 
@@ -31,7 +31,7 @@ function scenario(seed: string, faults: readonly ScheduledFault[]): Scenario {
 
 test('an invariant catches acknowledging before fsync although the client history is linearizable', async () => {
   const calm = scenario('1', []);
-  const defect = planted('acknowledge-before-fsync');
+  const defect = plantDefect('acknowledge-before-fsync');
   const { violation, verdict } = await runScenario(calm, defect);
   expect(violation).toMatchObject({
     invariant: 'acknowledgement-on-disk',
@@ -118,7 +118,7 @@ test.each([
   const [name, invariant, first, of] = row;
   for (let seed = first; seed < first + SEEDS_MAX; seed++) {
     const drawn = of(String(seed));
-    const { violation } = await runScenario(drawn, planted(name));
+    const { violation } = await runScenario(drawn, plantDefect(name));
     if (violation === undefined) continue;
     expect(violation.invariant, violation.sentence).toBe(invariant);
     const sound = await runScenario(drawn);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { SimFault } from '../faults/faults.ts';
-import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
+import { QUICK_RESTARTS } from '../testing/test-profile.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario, ScheduledFault } from './scenario.ts';
 import { drawScenario } from './swarm/swarm.ts';

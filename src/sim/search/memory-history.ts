@@ -26,7 +26,7 @@ export class MemoryHistory implements OperationRecorder {
   }
 
   complete({ process, node, invocation }: StartedOperation, completion: Completion): void {
-    const { f, key, value: asked } = invocation;
+    const { f, key, value: requested } = invocation;
     const { type, ...rest } = completion;
     this.events.push({
       index: this.events.length,
@@ -35,7 +35,7 @@ export class MemoryHistory implements OperationRecorder {
       process,
       f,
       ...keyed(key),
-      value: asked,
+      value: requested,
       node,
       ...rest,
     });

@@ -7,9 +7,9 @@ import { nodeId } from '../../raft/core/types.ts';
 import type { Defect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { Trace } from '../trace/trace.ts';
-import { replaceBlock, table } from '../../dev/testing/markdown.ts';
+import { replaceBlock, formatMarkdownTable } from '../../dev/testing/markdown.ts';
 import { readCorpus } from './corpus.ts';
-import { planted } from './planted.ts';
+import { plantDefect } from './planted.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import { nodesOf, type Scenario } from './scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
@@ -19,7 +19,7 @@ const BUGS = join(ROOT, 'docs/raft/planted-bugs.md');
 const TRACES = join(ROOT, 'docs/raft/simulator.md');
 const FORGET_VOTE = readScenarioFile(join(ROOT, 'src/sim/search/testdata/forget-vote.json'));
 /** The simulated time, in seconds, at which the documented trace excerpt starts. */
-const STORY_BEGINS = 0.476;
+const EXCERPT_START_S = 0.476;
 
 async function traced(
   scenario: Scenario,
@@ -30,7 +30,7 @@ async function traced(
   const sink = (line: string): void => void lines.push(line);
   const traces: Trace[] = [];
   const run = await runScenario(scenario, {
-    ...planted(defect),
+    ...plantDefect(defect),
     observe: (sim) => {
       traces.push(new Trace({ nodes, level: 'story', now: () => sim.now(), sink }));
       return traces;
@@ -41,7 +41,7 @@ async function traced(
 }
 
 test('the table in docs/raft/planted-bugs.md matches the code (vitest -u updates it)', async () => {
-  const bugs = table([
+  const bugs = formatMarkdownTable([
     [
       'planted bug',
       'what clients see',
@@ -62,7 +62,7 @@ test('the trace in docs/raft/simulator.md matches its scenario (vitest -u update
   // If a simulator change makes this run pass, shrink a new failing scenario.
   expect(run.violation?.invariant).toBe('vote-kept');
   const [, names = '', ...events] = lines;
-  const end = events.filter((line) => Number.parseFloat(line) >= STORY_BEGINS);
+  const end = events.filter((line) => Number.parseFloat(line) >= EXCERPT_START_S);
   const trace = ['```text', names, ...end, '```'].join('\n');
   const page = replaceBlock(readFileSync(TRACES, 'utf8'), 'trace', trace);
   await expect(page).toMatchFileSnapshot(TRACES);

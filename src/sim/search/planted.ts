@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import { type Defect, rulesOf } from '../../raft/defects/defect.ts';
+import { type Defect, rulesWithDefect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import type { ScenarioOptions } from './run-scenario.ts';
 import type { Constraints } from './swarm/swarm.ts';
@@ -9,10 +9,10 @@ import type { Constraints } from './swarm/swarm.ts';
  *
  * @throws InvariantError if the bug does not exist
  */
-export function planted(name: string | undefined): Pick<ScenarioOptions, 'rules' | 'planted'> {
+export function plantDefect(name: string | undefined): Pick<ScenarioOptions, 'rules' | 'planted'> {
   if (name === undefined) return {};
   const defect = defectOf(name);
-  const { rules, stateRules } = rulesOf(defect);
+  const { rules, stateRules } = rulesWithDefect(defect);
   const { disk, network } = defect;
   return {
     rules,
@@ -30,7 +30,10 @@ export function planted(name: string | undefined): Pick<ScenarioOptions, 'rules'
  *
  * @throws InvariantError if the bug does not exist
  */
-export function soughtWith(name: string | undefined, constraints: Constraints = {}): Constraints {
+export function constrainForDefect(
+  name: string | undefined,
+  constraints: Constraints = {},
+): Constraints {
   if (name === undefined) return constraints;
   const { sought = {} } = defectOf(name);
   const isLeft = Object.keys(sought).every(

@@ -1,9 +1,9 @@
-import type { Conversation } from '../../lib/threads/thread.ts';
+import type { ThreadProtocol } from '../../lib/threads/thread.ts';
 import type { SeedOutcome } from './run-seed.ts';
 import type { Constraints } from './swarm/swarm.ts';
 
 /** The protocol of a worker thread that runs a seed and returns its outcome. */
-export interface SeedThread extends Conversation {
+export interface SeedThread extends ThreadProtocol {
   readonly question: {
     readonly seed: string;
     readonly constraints: Constraints;

@@ -1,8 +1,8 @@
 // The worker thread that runs seeds. A simulated run is independent of the thread that runs it.
 import { Host } from '../../lib/threads/host.ts';
-import { planted } from './planted.ts';
+import { plantDefect } from './planted.ts';
 import type { SeedThread } from './pool-messages.ts';
-import { outcomeOf, runSeed } from './run-seed.ts';
+import { summarizeRun, runSeed } from './run-seed.ts';
 
 /** The interval between progress reports. */
 const REPORT_MS = 200;
@@ -18,8 +18,8 @@ host.serve(async ({ seed, constraints, defect }) => {
     reportedMs = nowMs;
     host.report(simulatedNs);
   };
-  const run = await runSeed(seed, constraints, { ...planted(defect), onProgress });
-  return outcomeOf(seed, run, cpuNs() - before);
+  const run = await runSeed(seed, constraints, { ...plantDefect(defect), onProgress });
+  return summarizeRun(seed, run, cpuNs() - before);
 });
 
 /** Returns the CPU time of this thread only. */

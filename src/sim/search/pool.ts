@@ -10,9 +10,9 @@ const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
 /** The heap limit of a worker. A run holds its history, logs and disks in memory. */
 const HEAP_MEBIBYTES_MAX = 1024;
 /** The silence after which a worker counts as stuck. It should report every 200 ms. */
-const PATIENCE_NS = 120 * SECOND;
+const STUCK_TIMEOUT_NS = 120 * SECOND;
 
-export interface LaneOptions {
+export interface SeedWorkerOptions {
   readonly constraints: Constraints;
   /** The name of the planted bug, if any. */
   readonly defect: string | undefined;
@@ -25,19 +25,19 @@ export interface LaneOptions {
 }
 
 /** A worker thread that runs one seed at a time. Disposal terminates it, even during a run. */
-export class Lane implements AsyncDisposable {
-  readonly #options: LaneOptions;
+export class SeedWorker implements AsyncDisposable {
+  readonly #options: SeedWorkerOptions;
   readonly #patienceNs: number;
   readonly #thread: Thread<SeedThread>;
 
-  constructor(options: LaneOptions) {
+  constructor(options: SeedWorkerOptions) {
     this.#options = options;
-    this.#patienceNs = options.patienceNs ?? PATIENCE_NS;
+    this.#patienceNs = options.patienceNs ?? STUCK_TIMEOUT_NS;
     this.#thread = new Thread(options.program ?? PROGRAM, {
       name: 'simulate',
       heapMebibytesMax: HEAP_MEBIBYTES_MAX,
       onProgress: (simulatedNs) => {
-        this.#thread.expectAnswer(this.#patienceNs);
+        this.#thread.setResponseTimeout(this.#patienceNs);
         options.onProgress(simulatedNs);
       },
     });
@@ -52,7 +52,7 @@ export class Lane implements AsyncDisposable {
   async run(seed: string): Promise<SeedOutcome> {
     const { constraints, defect } = this.#options;
     try {
-      return await this.#thread.ask({ seed, constraints, defect }, this.#patienceNs);
+      return await this.#thread.request({ seed, constraints, defect }, this.#patienceNs);
     } catch (cause) {
       if (!(cause instanceof ThreadLostError)) {
         throw new InvariantError(`seed ${seed} hit a bug in Gong`, { cause });

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { runScenario } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
-import { PLAIN_PROFILE } from '../testing/plain-profile.ts';
+import { TEST_PROFILE } from '../testing/test-profile.ts';
 
 function scenario(seed: string): Scenario {
   return {
     seed,
     nodes: 5,
     durationNs: 20 * SECOND,
-    profile: PLAIN_PROFILE,
+    profile: TEST_PROFILE,
     load: {
       workload: 'register',
       concurrency: 5,

@@ -1,32 +1,32 @@
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { ResolvedFault } from '../../contracts/nemesis.ts';
-import { askEveryNode } from '../../harness/interpreter/final-reads.ts';
+import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
-import type { PlantedParts } from '../node.ts';
-import { proveLivenessWithoutLeader, proveSteadiness } from '../liveness/steadiness.ts';
+import type { PlantedBugs } from '../node.ts';
+import { checkLivenessWithoutLeader, checkStableLeader } from '../liveness/stable-leader.ts';
 import { type Counts, makeCoverage } from '../coverage/coverage.ts';
 import { makeInvariants } from '../invariants/invariants.ts';
 import { logBytesMax } from '../invariants/log-bounded.ts';
 import { makeInvariantsUntilLoss } from '../invariants/until-loss.ts';
 import {
   isQuorumConnected,
-  type LivenessFigures,
-  proveLiveness,
+  type LivenessStats,
+  checkLiveness,
   watchLiveness,
 } from '../liveness/liveness.ts';
-import { proveCatchUp } from '../liveness/catch-up.ts';
-import { proveHandOver } from '../liveness/transfer.ts';
-import { proveLivenessDuringChange } from '../liveness/membership.ts';
-import { type SimObserver, tellAll } from '../observer.ts';
+import { checkCatchUp } from '../liveness/catch-up.ts';
+import { checkLeadershipTransfer } from '../liveness/transfer.ts';
+import { checkLivenessDuringChange } from '../liveness/membership.ts';
+import { type SimObserver, combineObservers } from '../observer.ts';
 import { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
-import { proveLivenessInBetween } from './calm.ts';
-import { clientsOf, kindOfClients } from './clients.ts';
-import { healAll, letHappen } from './faults.ts';
+import { checkLivenessBetweenFaults } from './between-faults.ts';
+import { startClients, kindOfClients } from './clients.ts';
+import { healAll, runFault } from './faults.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { nodesOf, type Scenario, type ScheduledFault } from './scenario.ts';
 import { decideHistory, type HistoryVerdict } from './verdict.ts';
@@ -41,7 +41,7 @@ const EVENTS_PER_SECOND_MAX = 200_000;
 
 export interface ScenarioOptions {
   readonly rules?: Rules;
-  readonly planted?: PlantedParts;
+  readonly planted?: PlantedBugs;
   readonly observers?: readonly SimObserver[];
   /** Creates further observers that need the simulation's clock. */
   readonly observe?: (sim: Simulation) => readonly SimObserver[];
@@ -74,7 +74,7 @@ export interface ScenarioResult {
   readonly events: number;
   /** The value of each `COVERAGE` counter. */
   readonly coverage: Counts;
-  readonly liveness: LivenessFigures;
+  readonly liveness: LivenessStats;
   /** The injected nemesis faults, in injection order. */
   readonly injected: readonly InjectedFault[];
   /** The start time of the clients. The times of faults and operations are relative to it. */
@@ -111,9 +111,9 @@ export async function runScenario(
     liveness,
     ...(options.observers ?? []),
     ...(options.observe?.(sim) ?? []),
-    ...progress(sim, options.onProgress),
+    ...progressObservers(sim, options.onProgress),
   ];
-  const observer = tellAll(observers);
+  const observer = combineObservers(observers);
   const cluster: SimCluster = new SimCluster(sim, {
     size: scenario.nodes,
     spares: scenario.spares,
@@ -128,10 +128,23 @@ export async function runScenario(
   const seconds = Math.ceil(scenario.durationNs / SECOND) + 60;
   const eventsMax = Math.min(options.eventsMax ?? Infinity, seconds * EVENTS_PER_SECOND_MAX);
   const broken = await sim
-    .drive(play({ sim, cluster, scenario, observer, history, injected, began, hasLost, options }), {
-      eventsMax,
-      yieldToEventLoop: options.yieldToEventLoop,
-    })
+    .drive(
+      driveScenario({
+        sim,
+        cluster,
+        scenario,
+        observer,
+        history,
+        injected,
+        began,
+        hasLost,
+        options,
+      }),
+      {
+        eventsMax,
+        yieldToEventLoop: options.yieldToEventLoop,
+      },
+    )
     .then(
       () => undefined,
       (error: unknown) => {
@@ -142,7 +155,7 @@ export async function runScenario(
   const isDecided = broken === undefined && options.isHistoryDecided !== false && !hasLost();
   const verdict = isDecided ? decideHistory(scenario.load.workload, history.events) : undefined;
   return {
-    violation: broken ?? illegal(verdict, sim.now()),
+    violation: broken ?? linearizabilityViolation(verdict, sim.now()),
     history: history.events,
     verdict,
     simulatedNs: sim.now(),
@@ -154,7 +167,10 @@ export async function runScenario(
   };
 }
 
-function illegal(verdict: HistoryVerdict | undefined, atNs: number): Violation | undefined {
+function linearizabilityViolation(
+  verdict: HistoryVerdict | undefined,
+  atNs: number,
+): Violation | undefined {
   if (verdict?.illegal === undefined) return undefined;
   const { key, sentence } = verdict.illegal;
   return {
@@ -167,18 +183,21 @@ function illegal(verdict: HistoryVerdict | undefined, atNs: number): Violation |
 }
 
 /** Reports progress once per simulated second, without scheduling any event. */
-function progress(sim: Simulation, tell: ScenarioOptions['onProgress']): readonly SimObserver[] {
-  if (tell === undefined) return [];
+function progressObservers(
+  sim: Simulation,
+  listener: ScenarioOptions['onProgress'],
+): readonly SimObserver[] {
+  if (listener === undefined) return [];
   let nextNs = SECOND;
   const stepped = (): void => {
     if (sim.now() < nextNs) return;
     nextNs = sim.now() + SECOND;
-    tell(sim.now());
+    listener(sim.now());
   };
   return [{ stepped }];
 }
 
-interface Play {
+interface RunContext {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
   readonly scenario: Scenario;
@@ -191,8 +210,8 @@ interface Play {
   readonly options: ScenarioOptions;
 }
 
-async function play(parts: Play): Promise<void> {
-  const { sim, cluster, scenario, observer, history, injected, began, hasLost, options } = parts;
+async function driveScenario(context: RunContext): Promise<void> {
+  const { sim, cluster, scenario, observer, history, injected, began, hasLost, options } = context;
   const { load, profile, durationNs } = scenario;
   cluster.startAll();
   const limitNs = FIRST_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
@@ -207,21 +226,21 @@ async function play(parts: Play): Promise<void> {
     pauseAfterFailNs: 20 * MILLISECOND,
   };
   const ended = new AbortController();
-  const clients = clientsOf(load, { sim, cluster, ports, ended: ended.signal });
+  const clients = startClients(load, { sim, cluster, ports, ended: ended.signal });
   const faulting = Promise.all(
     scenario.faults.map((fault) =>
-      letHappen(sim, cluster, fault, {
+      runFault(sim, cluster, fault, {
         ended: ended.signal,
         observer,
         onInjected: (one, resolved) => injected.push({ fault: one, resolved }),
       }),
     ),
   );
-  const isLivenessAsked = (): boolean => options.checksHistoryOnly !== true && !hasLost();
-  const proving = isLivenessAsked()
-    ? proveLivenessInBetween(sim, cluster, scenario, {
+  const isLivenessRequired = (): boolean => options.checksHistoryOnly !== true && !hasLost();
+  const proving = isLivenessRequired()
+    ? checkLivenessBetweenFaults(sim, cluster, scenario, {
         ended: ended.signal,
-        isAsked: isLivenessAsked,
+        isRequired: isLivenessRequired,
       })
     : undefined;
   const ending = sim.sleep(durationNs).then(() => ended.abort());
@@ -229,22 +248,22 @@ async function play(parts: Play): Promise<void> {
   const [firstProcess] = await Promise.all([clients.working, faulting, proving, ending]);
   await healAll(cluster);
   const calmNs = Math.max(SECOND, 5 * profile.node.electionTimeout.maxNs);
-  if (isLivenessAsked()) {
-    await proveLiveness(sim, cluster);
+  if (isLivenessRequired()) {
+    await checkLiveness(sim, cluster);
     // Let a pending request, such as a leadership transfer, finish.
     await sim.sleep(profile.node.electionTimeout.maxNs);
-    await proveSteadiness(sim, cluster, calmNs);
-    await proveLivenessWithoutLeader(sim, cluster);
-    await proveCatchUp(sim, cluster);
+    await checkStableLeader(sim, cluster, calmNs);
+    await checkLivenessWithoutLeader(sim, cluster);
+    await checkCatchUp(sim, cluster);
     if (scenario.spares !== undefined) {
-      await proveLiveness(sim, cluster);
-      await proveLivenessDuringChange(sim, cluster);
-      await proveLiveness(sim, cluster);
-      await proveHandOver(sim, cluster);
+      await checkLiveness(sim, cluster);
+      await checkLivenessDuringChange(sim, cluster);
+      await checkLiveness(sim, cluster);
+      await checkLeadershipTransfer(sim, cluster);
     }
   }
   await sim.sleep(calmNs);
-  await askEveryNode({
+  await readFromEveryNode({
     ...ports,
     nodes: cluster.nodes,
     invocations: clients.finalReads(),

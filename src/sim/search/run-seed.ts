@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { Counts } from '../coverage/coverage.ts';
-import type { LivenessFigures } from '../liveness/liveness.ts';
+import type { LivenessStats } from '../liveness/liveness.ts';
 import type { Violation } from '../violation.ts';
 import { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
@@ -32,14 +32,14 @@ export interface SeedOutcome {
   readonly events: number;
   readonly operations: number;
   readonly coverage: Counts;
-  readonly liveness: LivenessFigures;
+  readonly liveness: LivenessStats;
   /** The number of keys whose history check gave up. */
   readonly undecided: number;
   /** A hash of the history and the event count, identical on every thread and machine. */
   readonly digest: string;
 }
 
-export function outcomeOf(seed: string, run: ScenarioResult, cpuNs: number): SeedOutcome {
+export function summarizeRun(seed: string, run: ScenarioResult, cpuNs: number): SeedOutcome {
   const { violation, simulatedNs, events, history, verdict } = run;
   return {
     seed,
@@ -51,19 +51,19 @@ export function outcomeOf(seed: string, run: ScenarioResult, cpuNs: number): See
     liveness: run.liveness,
     operations: history.reduce((count, { type }) => count + (type === 'invoke' ? 1 : 0), 0),
     undecided: verdict?.undecided.length ?? 0,
-    digest: digestOf(history, events),
+    digest: digestRun(history, events),
   };
 }
 
 /** Hashes a run. Two runs with the same digest are indistinguishable to clients. */
-export function digestOf(history: readonly HistoryEvent[], events: number): string {
+export function digestRun(history: readonly HistoryEvent[], events: number): string {
   const hash = createHash('sha256');
   for (const event of history) hash.update(JSON.stringify(event));
   return hash.update(String(events)).digest('hex').slice(0, 16);
 }
 
 /** Hashes the digests of several runs, in order. */
-export function digestOfAll(outcomes: readonly SeedOutcome[]): string {
+export function digestRuns(outcomes: readonly SeedOutcome[]): string {
   const hash = createHash('sha256');
   for (const { seed, digest } of outcomes) hash.update(`${seed} ${digest}\n`);
   return hash.digest('hex').slice(0, 16);

@@ -5,9 +5,9 @@ import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SimFault } from '../faults/faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
-import { namesKnown, resolvedFault } from './faults.ts';
+import { namesExistingNodes, resolvedFault } from './faults.ts';
 import { type FaultKind, nodesOf, type Scenario } from './scenario.ts';
-import { simulated } from './workloads.ts';
+import { SIMULATED_WORKLOADS } from './workloads.ts';
 
 /** The version of the scenario file format. */
 export const SCENARIO_SCHEMA = 1;
@@ -86,7 +86,7 @@ const operation = object({
 });
 
 const load = object({
-  workload: z.enum([...simulated.keys()]),
+  workload: z.enum([...SIMULATED_WORKLOADS.keys()]),
   concurrency: integer(1, 1000),
   keyOps: count,
   values: count.nullable(),
@@ -241,7 +241,7 @@ function findFaultProblem(scenario: Scenario, what: FaultKind): Problem {
     if (!(error instanceof UserError)) throw error;
     return [error.why, 'pinned', 'value'];
   }
-  return namesKnown(nodes, kind, resolved)
+  return namesExistingNodes(nodes, kind, resolved)
     ? findUnknownNode(scenario, pinned.victims, 'pinned')
     : ['the value names a node that is not in the scenario', 'pinned', 'value'];
 }

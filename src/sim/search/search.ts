@@ -1,14 +1,14 @@
 import { availableParallelism } from 'node:os';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { addCounts, type Counts, noCounts } from '../coverage/coverage.ts';
-import type { LivenessFigures } from '../liveness/liveness.ts';
+import { addCounts, type Counts, zeroCounts } from '../coverage/coverage.ts';
+import type { LivenessStats } from '../liveness/liveness.ts';
 import type { Violation } from '../violation.ts';
-import { Lane } from './pool.ts';
-import { digestOfAll, type SeedOutcome } from './run-seed.ts';
+import { SeedWorker } from './pool.ts';
+import { digestRuns, type SeedOutcome } from './run-seed.ts';
 import type { Scenario } from './scenario.ts';
 import { type Constraints, drawScenario } from './swarm/swarm.ts';
 
-export interface HuntProgress {
+export interface SearchProgress {
   /** The number of finished seeds. */
   readonly done: number;
   /** The simulated time of all finished and running seeds. */
@@ -16,7 +16,7 @@ export interface HuntProgress {
   readonly wallNs: number;
 }
 
-export interface HuntOptions {
+export interface SearchOptions {
   /** The seeds in search order. The sequence may be infinite if there is a time budget. */
   readonly seeds: Iterable<string>;
   readonly constraints?: Constraints | undefined;
@@ -26,7 +26,7 @@ export interface HuntOptions {
   readonly threads?: number | undefined;
   /** Stops the search immediately. Finished seeds still count. */
   readonly signal?: AbortSignal | undefined;
-  readonly onProgress?: ((progress: HuntProgress) => void) | undefined;
+  readonly onProgress?: ((progress: SearchProgress) => void) | undefined;
   /** The wall-clock time after which no further seed starts. */
   readonly budgetNs?: number | undefined;
   /** Replaces the worker program in tests. */
@@ -35,17 +35,17 @@ export interface HuntOptions {
   readonly patienceNs?: number | undefined;
 }
 
-export interface HuntFailure {
+export interface SearchFailure {
   readonly seed: string;
   readonly scenario: Scenario;
   readonly violation: Violation;
 }
 
-export interface HuntResult {
+export interface SearchResult {
   /** The number of finished seeds, up to and including the failing one. */
   readonly ran: number;
   /** The first failure in seed order. */
-  readonly firstFailure: HuntFailure | undefined;
+  readonly firstFailure: SearchFailure | undefined;
   readonly simulatedNs: number;
   readonly cpuNs: number;
   readonly wallNs: number;
@@ -54,7 +54,7 @@ export interface HuntResult {
   /** The `COVERAGE` counters, summed over all seeds. */
   readonly coverage: Counts;
   /** The sums over all seeds, and the longest leaderless time. */
-  readonly liveness: LivenessFigures;
+  readonly liveness: LivenessStats;
   /** The number of keys whose history check gave up. */
   readonly undecided: number;
   readonly isInterrupted: boolean;
@@ -71,35 +71,35 @@ export interface HuntResult {
  *
  * @throws the error of `SeedWorker.run` for the first seed that throws
  */
-export async function hunt(options: HuntOptions): Promise<HuntResult> {
+export async function searchSeeds(options: SearchOptions): Promise<SearchResult> {
   const began = performance.now();
   const wallNs = (): number => Math.round((performance.now() - began) * MILLISECOND);
   const search = new Search(options, wallNs);
-  await using lanes = new AsyncDisposableStack();
+  await using workers = new AsyncDisposableStack();
   const threads = Math.max(1, options.threads ?? availableParallelism());
   const working = Array.from({ length: threads }, async (_, number) => {
-    const lane = new Lane({
+    const worker = new SeedWorker({
       constraints: options.constraints ?? {},
       defect: options.defect,
       onProgress: (simulatedNs) => search.progressed(number, simulatedNs),
       program: options.program,
       patienceNs: options.patienceNs,
     });
-    lanes.use(lane);
-    await search.work(number, lane);
+    workers.use(worker);
+    await search.work(number, worker);
   });
   await Promise.race([Promise.all(working), search.ended]);
   return search.result();
 }
 
-interface Ended {
+interface FinishedSeed {
   readonly index: number;
   readonly outcome: SeedOutcome;
 }
 
 /** The shared state of a search, which hands out seeds to the workers. */
 class Search {
-  readonly #options: HuntOptions;
+  readonly #options: SearchOptions;
   readonly #wallNs: () => number;
   readonly #seeds: Iterator<string>;
   #taken = 0;
@@ -107,12 +107,12 @@ class Search {
   #failed = Infinity;
   /** The error of the lowest-indexed seed that threw. */
   #error: { readonly index: number; readonly error: unknown } | undefined;
-  readonly #ended: Ended[] = [];
+  readonly #ended: FinishedSeed[] = [];
   /** The running seed of each worker and its progress. */
   readonly #running = new Map<number, { readonly index: number; simulatedNs: number }>();
   readonly #over = Promise.withResolvers<void>();
 
-  constructor(options: HuntOptions, wallNs: () => number) {
+  constructor(options: SearchOptions, wallNs: () => number) {
     this.#options = options;
     this.#wallNs = wallNs;
     this.#seeds = options.seeds[Symbol.iterator]();
@@ -126,14 +126,14 @@ class Search {
     return this.#over.promise;
   }
 
-  async work(number: number, lane: Lane): Promise<void> {
+  async work(number: number, worker: SeedWorker): Promise<void> {
     for (;;) {
       const seed = this.#next();
       if (seed === undefined) return;
       const index = this.#taken++;
       this.#running.set(number, { index, simulatedNs: 0 });
       try {
-        const outcome = await lane.run(seed);
+        const outcome = await worker.run(seed);
         this.#ended.push({ index, outcome });
         if (outcome.violation !== undefined) this.#failed = Math.min(this.#failed, index);
       } catch (error) {
@@ -149,13 +149,13 @@ class Search {
   }
 
   progressed(number: number, simulatedNs: number): void {
-    const underWay = this.#running.get(number);
-    if (underWay === undefined) return;
-    underWay.simulatedNs = simulatedNs;
+    const running = this.#running.get(number);
+    if (running === undefined) return;
+    running.simulatedNs = simulatedNs;
     this.#reportProgress();
   }
 
-  result(): HuntResult {
+  result(): SearchResult {
     if (this.#error?.index === this.#failed) throw this.#error.error;
     const counted = this.#ended
       .filter(({ index }) => index <= this.#failed)
@@ -163,7 +163,7 @@ class Search {
       .map(({ outcome }) => outcome);
     const sum = (of: (outcome: SeedOutcome) => number): number =>
       counted.reduce((total, outcome) => total + of(outcome), 0);
-    const coverage = noCounts();
+    const coverage = zeroCounts();
     for (const outcome of counted) addCounts(coverage, outcome.coverage);
     const last = counted.at(-1);
     const { constraints, signal } = this.#options;
@@ -195,7 +195,7 @@ class Search {
       },
       undecided: sum(({ undecided }) => undecided),
       isInterrupted: signal?.aborted === true,
-      digest: digestOfAll(counted),
+      digest: digestRuns(counted),
       outcomes: counted,
     };
   }
@@ -219,7 +219,7 @@ class Search {
     if (onProgress === undefined) return;
     let simulatedNs = 0;
     for (const { outcome } of this.#ended) simulatedNs += outcome.simulatedNs;
-    for (const underWay of this.#running.values()) simulatedNs += underWay.simulatedNs;
+    for (const running of this.#running.values()) simulatedNs += running.simulatedNs;
     onProgress({ done: this.#ended.length, simulatedNs, wallNs: this.#wallNs() });
   }
 }

@@ -1,21 +1,21 @@
-import { published } from '../../results/nothing-proved.ts';
+import { toPublishedVerdict } from '../../results/nothing-proved.ts';
 import type {
-  DefectHunt,
-  HuntResult,
+  DefectSearchResult,
+  SearchResult,
   Scenario,
   ScenarioResult,
   ScheduleSize,
-  Shrunk,
+  ShrinkResult,
 } from './index.ts';
-import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
+import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
 import type { Defect } from '../../raft/defects/index.ts';
-import type { LivenessFigures } from '../liveness/liveness.ts';
+import type { LivenessStats } from '../liveness/liveness.ts';
 import type { Violation } from '../violation.ts';
 
 /** A failure and the paths of its files. A path is null if the file could not be written. */
-export interface ToldFailure {
+export interface FailureReport {
   readonly violation: Violation;
   /** The command that reproduces the failure. */
   readonly again: string;
@@ -34,13 +34,13 @@ export interface ToldFailure {
   readonly history: string | null;
 }
 
-type Name = { readonly seed: string } | { readonly schedule: string };
+type RunName = { readonly seed: string } | { readonly schedule: string };
 
-const nameOf = (name: Name): string => ('seed' in name ? `seed ${name.seed}` : name.schedule);
+const nameOf = (name: RunName): string => ('seed' in name ? `seed ${name.seed}` : name.schedule);
 
 /** Formats the summary of a single run. */
-export function describeOne(
-  name: Name,
+export function describeRun(
+  name: RunName,
   scenario: Scenario,
   run: ScenarioResult,
   traceFile: string | undefined,
@@ -63,17 +63,17 @@ export function describeOne(
 }
 
 /** Formats the summary of a single run that a signal interrupted. */
-export function describeInterrupted(name: Name): string {
+export function describeInterrupted(name: RunName): string {
   return `${nameOf(name)}  NOTHING PROVED  the run was interrupted\n`;
 }
 
 /** Formats a violation and the commands that reproduce it. */
-export function describeFailure(told: ToldFailure): string {
-  const { violation, again, shrunk, trace, history, schedule } = told;
+export function describeFailure(report: FailureReport): string {
+  const { violation, again, shrunk, trace, history, schedule } = report;
   const lines = [
     `BROKEN  ${violation.invariant} (${violation.section})`,
     `  ${violation.sentence}`,
-    `  at ${formatInstant(violation.atNs)} of simulated time`,
+    `  at ${formatTimestamp(violation.atNs)} of simulated time`,
     `reproduce ${again}`,
   ];
   if (shrunk !== undefined) {
@@ -102,7 +102,7 @@ function describeSize({ nodes, faults, operations, events, simulatedNs }: Schedu
 /** The most counter names to print. The JSON output lists all of them. */
 const NAMES_MAX = 8;
 
-function describeCoverage({ coverage }: HuntResult, zero: readonly string[]): string {
+function describeCoverage({ coverage }: SearchResult, zero: readonly string[]): string {
   const counters = Object.keys(coverage).length;
   if (zero.length === 0) return `coverage  all ${counters} counters were reached`;
   const more = zero.length - NAMES_MAX;
@@ -116,8 +116,8 @@ function describeCoverage({ coverage }: HuntResult, zero: readonly string[]): st
  * @param options - `zero`: the counters that no seed reached; `isLarge`: whether the search was
  *   large enough for that to be a failure; `corpus`: the number of corpus scenarios that ran first
  */
-export function describeHunt(
-  result: HuntResult,
+export function describeSearch(
+  result: SearchResult,
   {
     zero,
     isLarge,
@@ -158,7 +158,7 @@ export function describeHunt(
 }
 
 /** The result of searching for one planted bug. */
-export interface FoundDefect {
+export interface DefectRow {
   readonly defect: string;
   readonly source: string;
   readonly clientSees: string;
@@ -177,10 +177,10 @@ export interface FoundDefect {
 
 export function defectRow(
   defect: Defect,
-  hunted: DefectHunt,
-  shrunk: Shrunk | undefined,
-): FoundDefect {
-  const { found, seeds, simulatedNs, wallNs } = hunted;
+  searched: DefectSearchResult,
+  shrunk: ShrinkResult | undefined,
+): DefectRow {
+  const { found, seeds, simulatedNs, wallNs } = searched;
   return {
     defect: defect.name,
     source: defect.source,
@@ -204,7 +204,7 @@ function sizeText({ faults, operations, events }: ScheduleSize): string {
 }
 
 /** Formats a table of the planted bugs, with the invariant that found each and the search cost. */
-export function defectsTable(found: readonly FoundDefect[]): string {
+export function defectsTable(found: readonly DefectRow[]): string {
   const rows = [
     ['DEFECT', 'FOUND BY', 'SEED', 'SEEDS', 'SIMULATED', 'WALL', 'SHRUNK TO', 'SOURCE'],
     ...found.map((one) => [
@@ -222,7 +222,7 @@ export function defectsTable(found: readonly FoundDefect[]): string {
 }
 
 /** The output of `gong sim --seeds … --json`. Durations are in nanoseconds. */
-export interface HuntJson {
+export interface SearchJson {
   readonly schema: 1;
   readonly seeds: number;
   readonly simulatedNs: number;
@@ -232,7 +232,7 @@ export interface HuntJson {
   readonly events: number;
   readonly undecided: number;
   readonly interrupted: boolean;
-  readonly liveness: LivenessFigures;
+  readonly liveness: LivenessStats;
   readonly coverage: Readonly<Record<string, number>>;
   /** The reachable coverage counters that stayed at zero. */
   readonly neverMet: readonly string[];
@@ -241,16 +241,16 @@ export interface HuntJson {
   readonly failure: FailureJson | null;
 }
 
-export interface FailureJson extends Omit<ToldFailure, 'shrunk'> {
+export interface FailureJson extends Omit<FailureReport, 'shrunk'> {
   readonly seed: string | null;
-  readonly shrunk: ToldFailure['shrunk'] | null;
+  readonly shrunk: FailureReport['shrunk'] | null;
 }
 
-export function huntJson(
-  result: HuntResult,
+export function searchJson(
+  result: SearchResult,
   zero: readonly string[],
-  told: ToldFailure | undefined,
-): HuntJson {
+  report: FailureReport | undefined,
+): SearchJson {
   const { ran, simulatedNs, wallNs, cpuNs, operations, events, undecided, coverage } = result;
   return {
     schema: 1,
@@ -266,22 +266,24 @@ export function huntJson(
     coverage,
     neverMet: zero,
     digest: result.digest,
-    failure: failureJson(told, result.firstFailure?.seed ?? null),
+    failure: failureJson(report, result.firstFailure?.seed ?? null),
   };
 }
 
 /** Returns the JSON output for a failed corpus scenario, in which case no seed has run. */
-export function corpusJson(told: ToldFailure): Pick<HuntJson, 'schema' | 'seeds' | 'failure'> {
-  return { schema: 1, seeds: 0, failure: failureJson(told, null) };
+export function corpusJson(
+  report: FailureReport,
+): Pick<SearchJson, 'schema' | 'seeds' | 'failure'> {
+  return { schema: 1, seeds: 0, failure: failureJson(report, null) };
 }
 
-function failureJson(told: ToldFailure | undefined, seed: string | null): FailureJson | null {
-  if (told === undefined) return null;
-  return { ...told, seed, shrunk: told.shrunk ?? null };
+function failureJson(report: FailureReport | undefined, seed: string | null): FailureJson | null {
+  if (report === undefined) return null;
+  return { ...report, seed, shrunk: report.shrunk ?? null };
 }
 
 /** The output of `gong sim --seed … --json`. */
-export interface OneJson {
+export interface RunJson {
   readonly schema: 1;
   readonly seed: string | null;
   readonly schedule: string | null;
@@ -296,19 +298,23 @@ export interface OneJson {
 
 /** Returns the JSON output for an interrupted single run. */
 export function interruptedJson(
-  name: Name,
-): Pick<OneJson, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {
+  name: RunName,
+): Pick<RunJson, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {
   const { seed, schedule } = namesOf(name);
   return { schema: 1, seed, schedule, valid: null, interrupted: true, failure: null };
 }
 
-function namesOf(name: Name): Pick<OneJson, 'seed' | 'schedule'> {
+function namesOf(name: RunName): Pick<RunJson, 'seed' | 'schedule'> {
   return 'seed' in name
     ? { seed: name.seed, schedule: null }
     : { seed: null, schedule: name.schedule };
 }
 
-export function oneJson(name: Name, run: ScenarioResult, told: ToldFailure | undefined): OneJson {
+export function runJson(
+  name: RunName,
+  run: ScenarioResult,
+  report: FailureReport | undefined,
+): RunJson {
   const { seed, schedule } = namesOf(name);
   const completed = run.history.filter(({ type }) => type === 'ok').length;
   return {
@@ -318,9 +324,9 @@ export function oneJson(name: Name, run: ScenarioResult, told: ToldFailure | und
     simulatedNs: run.simulatedNs,
     events: run.events,
     operations: run.history.filter(({ type }) => type === 'invoke').length,
-    valid: published({ valid: run.verdict?.valid ?? null, completed }).valid,
+    valid: toPublishedVerdict({ valid: run.verdict?.valid ?? null, completed }).valid,
     coverage: run.coverage,
     interrupted: false,
-    failure: failureJson(told, seed),
+    failure: failureJson(report, seed),
   };
 }

@@ -7,9 +7,9 @@ import { decideHistory } from './verdict.ts';
 function sequential(operations: readonly (readonly [string, string, Json])[]): HistoryEvent[] {
   return operations.flatMap(([f, key, value], process) => {
     const common = { process, f, key, time: process };
-    const asked = f === 'read' ? null : value;
+    const requested = f === 'read' ? null : value;
     return [
-      { index: 2 * process, type: 'invoke', ...common, value: asked } as const,
+      { index: 2 * process, type: 'invoke', ...common, value: requested } as const,
       { index: 2 * process + 1, type: 'ok', ...common, value } as const,
     ];
   });

@@ -22,7 +22,7 @@ export interface HistoryVerdict {
 }
 
 /** The work budget per key, in deadline checks of a few thousand search steps each. */
-const LOOKS_MAX = 400;
+const DEADLINE_CHECKS_MAX = 400;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
@@ -35,17 +35,17 @@ const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 export function decideHistory(
   workload: string,
   events: readonly HistoryEvent[],
-  looksMax: number = LOOKS_MAX,
+  deadlineChecksMax: number = DEADLINE_CHECKS_MAX,
 ): HistoryVerdict {
   const paired = pair(events);
   if (!paired.ok) throw new InvariantError(`the history is malformed: ${paired.error.message}`);
   const { operations } = paired.history;
   const { model } = defined(workloads.get(workload), `workload ${workload} exists`);
-  const parts = [...partition(operations).values()];
+  const partitions = [...partition(operations).values()];
   const undecided: string[] = [];
   let illegal: HistoryVerdict['illegal'];
-  for (const part of parts) {
-    const verdict = decide(part, model, looksMax);
+  for (const keyHistory of partitions) {
+    const verdict = decide(keyHistory, model, deadlineChecksMax);
     if (verdict.valid === 'unknown') undecided.push(verdict.key ?? '');
     if (verdict.valid !== false) continue;
     illegal = verdict;
@@ -54,20 +54,24 @@ export function decideHistory(
   return {
     valid: illegal !== undefined ? false : undecided.length > 0 ? 'unknown' : true,
     illegal,
-    keys: parts.length,
+    keys: partitions.length,
     undecided,
     operations: operations.length,
   };
 }
 
-function decide(history: readonly Operation[], name: string, looksMax: number): KeyVerdict {
+function decide(
+  history: readonly Operation[],
+  name: string,
+  deadlineChecksMax: number,
+): KeyVerdict {
   const model = defined(MODELS.get(name), `model ${name} exists`);
-  let looks = 0;
+  let deadlineChecks = 0;
   let isRefuted = false;
   const decision = decideKey(history, model, {
     // This fake clock advances by one on each reading.
-    now: () => (isRefuted ? 0 : looks++),
-    deadlineNs: looksMax,
+    now: () => (isRefuted ? 0 : deadlineChecks++),
+    deadlineNs: deadlineChecksMax,
     memoryBytesMax: MEMORY_BYTES_MAX,
   });
   for (;;) {

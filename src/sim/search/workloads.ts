@@ -1,14 +1,14 @@
 import type { Workload } from '../../contracts/workload.ts';
-import { FUNCTIONS_KNOWN } from '../../raft/client/calls.ts';
+import { SUPPORTED_FUNCTIONS } from '../../raft/client/calls.ts';
 import { workloads } from '../../../workloads/index.ts';
 
 /**
  * The workloads that the simulator supports: the reference store implements their operations, and
  * they are checked for linearizability.
  */
-export const simulated: ReadonlyMap<string, Workload> = new Map(
+export const SIMULATED_WORKLOADS: ReadonlyMap<string, Workload> = new Map(
   [...workloads].filter(
     ([, { functions, isolationBy }]) =>
-      isolationBy !== 'dependencies' && functions.every((f) => FUNCTIONS_KNOWN.includes(f)),
+      isolationBy !== 'dependencies' && functions.every((f) => SUPPORTED_FUNCTIONS.includes(f)),
   ),
 );

@@ -1,22 +1,22 @@
 import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import { SimCluster } from '../cluster.ts';
-import type { Happening, SimObserver } from '../observer.ts';
+import type { EnvironmentEvent, SimObserver } from '../observer.ts';
 import type { SimProfile } from '../profile.ts';
 import { Simulation } from '../simulation.ts';
-import { PLAIN_PROFILE } from './plain-profile.ts';
+import { TEST_PROFILE } from './test-profile.ts';
 
 /** A test profile with small segments, so that the WAL rotates often. */
 export const PROFILE: SimProfile = {
-  ...PLAIN_PROFILE,
-  node: { ...PLAIN_PROFILE.node, segmentBytesMax: 4096 },
+  ...TEST_PROFILE,
+  node: { ...TEST_PROFILE.node, segmentBytesMax: 4096 },
 };
 
 export interface SmallCluster {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
   /** All environment events so far, in order. */
-  readonly happened: readonly Happening[];
+  readonly happened: readonly EnvironmentEvent[];
   /** Returns the number of environment events of one kind. */
   readonly count: (kind: string) => number;
   /** Advances simulated time. */
@@ -39,7 +39,7 @@ export function smallCluster(
 ): SmallCluster {
   const { seed = 'small', size = 3, spares, profile, rules, wrapDisk, observers = [] } = options;
   const sim = new Simulation(seed);
-  const happened: Happening[] = [];
+  const happened: EnvironmentEvent[] = [];
   const cluster = new SimCluster(sim, {
     size,
     spares,

@@ -1,4 +1,4 @@
-import { onOneLine } from '../../lib/one-line.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 
 /** The state that a node's lane shows on lines about other nodes. */
@@ -87,7 +87,7 @@ export class Lanes {
 
 /** Converts `§5.2` to `section 5.2` and escapes other non-ASCII characters as JSON does. */
 function ascii(text: string): string {
-  return onOneLine(text.replaceAll('§§', 'sections ').replaceAll('§', 'section ')).replaceAll(
+  return escapeToOneLine(text.replaceAll('§§', 'sections ').replaceAll('§', 'section ')).replaceAll(
     /[^\u0020-\u007E]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );

@@ -8,10 +8,10 @@ import type {
   Role,
   VoteResponse,
 } from '../../raft/core/types.ts';
-import * as format from './words.ts';
+import * as format from './format.ts';
 
 /** The state of a node that a trace tracks in order to report what each step changed. */
-export interface Known {
+export interface TracedNodeState {
   role: Role;
   term: number;
   leader: NodeId | undefined;
@@ -32,13 +32,13 @@ const ROLE_LETTERS: Readonly<Record<Role, string>> = {
 };
 
 /** Formats a node's lane: `L3 12/14` leads term 3 with commit index 12 and last index 14. */
-export function cell({ role, term, commitIndex, lastIndex }: Known): string {
+export function formatLane({ role, term, commitIndex, lastIndex }: TracedNodeState): string {
   return `${ROLE_LETTERS[role]}${term} ${commitIndex}/${lastIndex}`;
 }
 
 /** Describes the effects of a step, except for heartbeat traffic, and updates `known`. */
-export function effects(node: NodeId, known: Known, ready: Ready): string[] {
-  const told = [
+export function describeEffects(node: NodeId, known: TracedNodeState, ready: Ready): string[] {
+  const descriptions = [
     ...roleEffects(node, known, ready),
     ...logEffects(known, ready),
     ...messageEffects(known, ready),
@@ -50,98 +50,103 @@ export function effects(node: NodeId, known: Known, ready: Ready): string[] {
   if (ready.hardState !== undefined) known.votedFor = ready.hardState.votedFor;
   known.commitIndex = ready.commitIndex;
   known.lastIndex = ready.lastIndex;
-  return told;
+  return descriptions;
 }
 
 function roleEffects(
   node: NodeId,
-  known: Known,
+  known: TracedNodeState,
   { role, term, leader, hardState }: Ready,
 ): string[] {
-  const told: string[] = [];
+  const descriptions: string[] = [];
   const isNew = role !== known.role || term !== known.term;
   switch (role) {
     case 'follower':
-      if (known.role === 'leader') told.push('STEPS DOWN');
+      if (known.role === 'leader') descriptions.push('STEPS DOWN');
       if (leader !== undefined && (isNew || leader !== known.leader)) {
-        told.push(`follows ${leader} in t${term}`);
-      } else if (term !== known.term) told.push(`enters t${term}`);
+        descriptions.push(`follows ${leader} in t${term}`);
+      } else if (term !== known.term) descriptions.push(`enters t${term}`);
       break;
     case 'pre-candidate':
-      if (isNew) told.push('hears no leader');
+      if (isNew) descriptions.push('hears no leader');
       break;
     case 'candidate':
-      if (isNew) told.push(`STANDS in t${term}`);
+      if (isNew) descriptions.push(`STANDS in t${term}`);
       break;
     case 'leader':
-      if (isNew) told.push(`LEADS t${term}`);
+      if (isNew) descriptions.push(`LEADS t${term}`);
       break;
     default:
       assertNever(role);
   }
   const vote = hardState?.votedFor;
-  if (vote !== undefined && vote !== node) told.push(`votes for ${vote} in t${term}`);
-  return told;
+  if (vote !== undefined && vote !== node) descriptions.push(`votes for ${vote} in t${term}`);
+  return descriptions;
 }
 
-function logEffects(known: Known, { entries, committed, role, logChange }: Ready): string[] {
-  const told: string[] = [];
-  if (logChange?.type === 'compacted') told.push(`compacts up to ${logChange.base.index}`);
+function logEffects(
+  known: TracedNodeState,
+  { entries, committed, role, logChange }: Ready,
+): string[] {
+  const descriptions: string[] = [];
+  if (logChange?.type === 'compacted') descriptions.push(`compacts up to ${logChange.base.index}`);
   if (logChange?.type === 'replaced') {
-    told.push(`begins its log behind ${format.position(logChange.base)}`);
+    descriptions.push(`begins its log behind ${format.position(logChange.base)}`);
     known.lastIndex = logChange.base.index;
   }
   const first = entries[0];
   if (first !== undefined) {
     if (first.index <= known.lastIndex) {
-      told.push(`TRUNCATES ${format.range(first.index, known.lastIndex)}`);
+      descriptions.push(`TRUNCATES ${format.range(first.index, known.lastIndex)}`);
     }
     // A follower's entries are already shown in the message that delivered them.
-    told.push(
+    descriptions.push(
       `appends ${role === 'leader' ? format.contents(entries) : format.positions(entries)}`,
     );
   }
-  if (committed.length > 0) told.push(`commits ${format.positions(committed)}`);
-  return told;
+  if (committed.length > 0) descriptions.push(`commits ${format.positions(committed)}`);
+  return descriptions;
 }
 
-function messageEffects(known: Known, ready: Ready): string[] {
-  const told: string[] = [];
-  const asked = { vote: [] as NodeId[], preVote: [] as NodeId[] };
+function messageEffects(known: TracedNodeState, ready: Ready): string[] {
+  const descriptions: string[] = [];
+  const requested = { vote: [] as NodeId[], preVote: [] as NodeId[] };
   if (ready.term !== known.term) known.acknowledged = 0;
   let round = known.round;
   for (const { to, message } of [...ready.messages, ...ready.messagesAfterSync]) {
     switch (message.type) {
       case 'request-vote':
-        (message.preVote ? asked.preVote : asked.vote).push(to);
+        (message.preVote ? requested.preVote : requested.vote).push(to);
         break;
       case 'vote-response':
-        if (!message.granted) told.push(`refuses ${to} a ${message.preVote ? 'pre-vote' : 'vote'}`);
-        else if (message.preVote) told.push(`grants ${to} a pre-vote`);
+        if (!message.granted)
+          descriptions.push(`refuses ${to} a ${message.preVote ? 'pre-vote' : 'vote'}`);
+        else if (message.preVote) descriptions.push(`grants ${to} a pre-vote`);
         break;
       case 'append-entries':
         round = Math.max(round, message.round);
         break;
       case 'append-response':
-        if (!message.result.success) told.push(`rejects ${to} at ${message.result.prevIndex}`);
+        if (!message.result.success)
+          descriptions.push(`rejects ${to} at ${message.result.prevIndex}`);
         else if (message.result.matchIndex > known.acknowledged) {
           known.acknowledged = message.result.matchIndex;
-          told.push(`acks ${message.result.matchIndex} to ${to}`);
+          descriptions.push(`acks ${message.result.matchIndex} to ${to}`);
         }
         break;
       case 'timeout-now':
-        told.push(`asks ${to} to take over`);
+        descriptions.push(`asks ${to} to take over`);
         break;
       case 'install-snapshot':
-        told.push(
+        descriptions.push(
           `sends ${to} a snapshot of ${format.position(message.last)} from ${message.offset}`,
         );
         break;
       case 'read-index':
-        told.push(`asks ${to} for a read index`);
+        descriptions.push(`asks ${to} for a read index`);
         break;
       case 'read-index-response':
-        told.push(format.readIndexFor(to, message));
+        descriptions.push(format.readIndexFor(to, message));
         break;
       case 'snapshot-response':
         break;
@@ -149,28 +154,30 @@ function messageEffects(known: Known, ready: Ready): string[] {
         assertNever(message);
     }
   }
-  if (asked.preVote.length > 0) told.push(`asks ${format.names(asked.preVote)} for pre-votes`);
-  if (asked.vote.length > 0) told.push(`asks ${format.names(asked.vote)} for votes`);
-  if (round > known.round) told.push(`opens round ${round}`);
+  if (requested.preVote.length > 0)
+    descriptions.push(`asks ${format.names(requested.preVote)} for pre-votes`);
+  if (requested.vote.length > 0)
+    descriptions.push(`asks ${format.names(requested.vote)} for votes`);
+  if (round > known.round) descriptions.push(`opens round ${round}`);
   known.round = round;
-  return told;
+  return descriptions;
 }
 
 function clientEffects({ reads, refused, refusedReads, changes, transfers }: Ready): string[] {
-  const told = reads.map(({ readIndex, leaseEndNs }) => {
+  const descriptions = reads.map(({ readIndex, leaseEndNs }) => {
     return `may read at ${readIndex}${leaseEndNs === undefined ? '' : ' by its lease'}`;
   });
-  for (const end of transfers) told.push(format.transferEnd(end));
-  if (refused.length > 0) told.push(`refuses ${refused.length} proposals`);
-  if (refusedReads.length > 0) told.push(`refuses ${refusedReads.length} reads`);
+  for (const end of transfers) descriptions.push(format.transferEnd(end));
+  if (refused.length > 0) descriptions.push(`refuses ${refused.length} proposals`);
+  if (refusedReads.length > 0) descriptions.push(`refuses ${refusedReads.length} reads`);
   for (const change of changes) {
-    if (change.type === 'refused') told.push(`refuses a change of members: ${change.why}`);
+    if (change.type === 'refused') descriptions.push(`refuses a change of members: ${change.why}`);
   }
-  return [...new Set(told)];
+  return [...new Set(descriptions)];
 }
 
 /** Returns whether the `story` level shows this input even if it had no effect. */
-export function isTold(input: Input, known: Known): boolean {
+export function isShownInStory(input: Input, known: TracedNodeState): boolean {
   if (input.type !== 'message') return false;
   const { message } = input;
   switch (message.type) {
@@ -195,16 +202,16 @@ export function isTold(input: Input, known: Known): boolean {
 }
 
 /** Returns whether the response belongs to the node's current election. */
-function isAwaited({ preVote }: VoteResponse, { role }: Known): boolean {
+function isAwaited({ preVote }: VoteResponse, { role }: TracedNodeState): boolean {
   return role === (preVote ? 'pre-candidate' : 'candidate');
 }
 
 /** Returns whether the input caused the step's effects. Other inputs are omitted. */
-export function explains(input: Input, known: Known, ready: Ready): boolean {
+export function isCause(input: Input, known: TracedNodeState, ready: Ready): boolean {
   if (input.type === 'propose') return ready.accepted.length === 0;
   if (input.type !== 'message') return false;
   const { message } = input;
-  if (message.type === 'vote-response') return isTold(input, known);
+  if (message.type === 'vote-response') return isShownInStory(input, known);
   if (message.type !== 'append-response' || !message.result.success) return true;
   // Show only the acknowledgements that advanced the commit index or confirmed a read.
   if (ready.reads.length > 0) return true;
@@ -212,7 +219,7 @@ export function explains(input: Input, known: Known, ready: Ready): boolean {
 }
 
 /** Describes the messages that a step sends, grouping equal messages to several nodes. */
-export function sent(envelopes: readonly Envelope[]): string[] {
+export function describeSent(envelopes: readonly Envelope[]): string[] {
   const groups = new Map<string, NodeId[]>();
   for (const { to, message } of envelopes) {
     const text = format.message(message);
@@ -224,7 +231,7 @@ export function sent(envelopes: readonly Envelope[]): string[] {
 }
 
 /** Merges the entries of several writes. Later entries replace earlier ones at the same index. */
-export function written(lists: readonly (readonly Entry[])[]): readonly Entry[] {
+export function mergeWrites(lists: readonly (readonly Entry[])[]): readonly Entry[] {
   const all: Entry[] = [];
   for (const entries of lists) {
     const first = entries[0];

@@ -6,17 +6,17 @@ import { nodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import { Simulation } from '../simulation.ts';
 import { Trace, type TraceLevel } from './trace.ts';
-import { PLAIN_PROFILE } from '../testing/plain-profile.ts';
+import { TEST_PROFILE } from '../testing/test-profile.ts';
 
 /**
  * Traces an election, a write, a read, a leader crash, another write and the old leader's restart.
  */
 async function story(level: TraceLevel, size: number): Promise<string[]> {
-  return (await played(level, size)).lines;
+  return (await runTraced(level, size)).lines;
 }
 
 /** @param level - undefined runs without a trace */
-async function played(
+async function runTraced(
   level: TraceLevel | undefined,
   size: number,
 ): Promise<{ readonly lines: string[]; readonly events: number; readonly endNs: number }> {
@@ -28,7 +28,7 @@ async function played(
     level === undefined ? [] : [new Trace({ nodes, level, now: () => sim.now(), sink })];
   const cluster = new SimCluster(sim, {
     size,
-    profile: PLAIN_PROFILE,
+    profile: TEST_PROFILE,
     rules: PAPER_RULES,
     observers: traces,
   });
@@ -71,9 +71,9 @@ test.each(['story', 'full'] as const)(
 );
 
 test('a trace is deterministic, and tracing does not change the run', async () => {
-  const [one, two] = [await played('full', 5), await played('full', 5)];
+  const [one, two] = [await runTraced('full', 5), await runTraced('full', 5)];
   expect(two.lines).toEqual(one.lines);
-  const { events, endNs } = await played(undefined, 5);
+  const { events, endNs } = await runTraced(undefined, 5);
   expect({ events, endNs }).toEqual({ events: one.events, endNs: one.endNs });
 });
 
@@ -110,22 +110,22 @@ test('a trace ends with the violated invariant and its source', () => {
 
 test('each trace line is written at the simulated time of its event', async () => {
   const sim = new Simulation('1');
-  const times: { readonly saidNs: number; readonly line: string }[] = [];
+  const times: { readonly writtenNs: number; readonly line: string }[] = [];
   const sink = (line: string): void => {
-    times.push({ saidNs: sim.now(), line });
+    times.push({ writtenNs: sim.now(), line });
   };
   const nodes = [nodeId('n1')];
   const trace = new Trace({ nodes, level: 'full', now: () => sim.now(), sink });
   const cluster = new SimCluster(sim, {
     size: 1,
-    profile: PLAIN_PROFILE,
+    profile: TEST_PROFILE,
     rules: PAPER_RULES,
     observers: [trace],
   });
   cluster.startAll();
   await sim.drive(sim.sleep(SECOND));
   expect(times.length).toBeGreaterThan(5);
-  for (const { saidNs, line } of times.slice(2)) {
-    expect(line.slice(0, 10).trim()).toBe((saidNs / SECOND).toFixed(6));
+  for (const { writtenNs, line } of times.slice(2)) {
+    expect(line.slice(0, 10).trim()).toBe((writtenNs / SECOND).toFixed(6));
   }
 });

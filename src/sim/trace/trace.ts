@@ -1,15 +1,23 @@
-import type { Restored } from '../../raft/core/core.ts';
+import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry, HardState, Input, NodeId, Ready } from '../../raft/core/types.ts';
 import { decodePeerMessage } from '../../raft/driver/peer-message.ts';
-import type { Applied } from '../../raft/kv/state-machine.ts';
-import type { ChangeAnswer, MembershipChange } from '../../raft/driver/membership.ts';
-import type { Answer, Request } from '../../raft/driver/requests.ts';
+import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
+import type { ChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
+import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
-import type { Happening, Life, SimObserver, Stop } from '../observer.ts';
+import type { EnvironmentEvent, Incarnation, SimObserver, StopReason } from '../observer.ts';
 import { Lanes } from './lanes.ts';
-import { cell, effects, explains, isTold, type Known, sent, written } from './step.ts';
-import * as format from './words.ts';
+import {
+  formatLane,
+  describeEffects,
+  isCause,
+  isShownInStory,
+  type TracedNodeState,
+  describeSent,
+  mergeWrites,
+} from './step.ts';
+import * as format from './format.ts';
 import type { Violation } from '../violation.ts';
 
 /** The trace format version. Increment it when the layout or meaning of a line changes. */
@@ -32,7 +40,7 @@ export interface TraceOptions {
 }
 
 /** The events that the `story` level omits as frequent or evident from their effects. */
-const HUSHED: ReadonlySet<string> = new Set([
+const OMITTED_IN_STORY: ReadonlySet<string> = new Set([
   'connection-made',
   'connection-half-open',
   'connection-reset',
@@ -65,7 +73,7 @@ interface Unsynced {
 }
 
 interface Lane {
-  known: Known;
+  known: TracedNodeState;
   unsynced: Unsynced[];
   /** Whether each pending request is a read, by request id. */
   readonly isRead: Map<number, boolean>;
@@ -90,7 +98,7 @@ export class Trace implements SimObserver {
     sink(this.#lanes.header());
   }
 
-  started({ node, number }: Life, restored: Restored, tornBytes: number): void {
+  started({ node, number }: Incarnation, restored: RestoredState, tornBytes: number): void {
     const { hardState, base, entries, snapshot = base } = restored;
     const lastIndex = entries.at(-1)?.index ?? base.index;
     this.#nodes.set(node, {
@@ -112,11 +120,11 @@ export class Trace implements SimObserver {
     const torn = tornBytes === 0 ? [] : [`cuts a torn tail of ${tornBytes} bytes`];
     this.#write(node, [
       number === 1 ? 'STARTS:' : `STARTS again (life ${number}):`,
-      ...listed([format.hardState(hardState), log, ...torn]),
+      ...formatList([format.hardState(hardState), log, ...torn]),
     ]);
   }
 
-  stopped({ node }: Life, what: Stop): void {
+  stopped({ node }: Incarnation, what: StopReason): void {
     const lane = this.#nodes.get(node);
     const lost = lane === undefined ? [] : this.#unsynced(lane);
     this.#nodes.delete(node);
@@ -125,25 +133,26 @@ export class Trace implements SimObserver {
     this.#write(node, [format.stop(what), ...notes], 'X');
   }
 
-  stepped({ node }: Life, inputs: readonly Input[], ready: Ready): void {
+  stepped({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     const { known } = lane;
-    const came = inputs.filter((one) => this.#isFull || isTold(one, known));
-    const causes = this.#isFull ? came : inputs.filter((one) => explains(one, known, ready));
-    const did = effects(node, known, ready);
+    const came = inputs.filter((one) => this.#isFull || isShownInStory(one, known));
+    const causes = this.#isFull ? came : inputs.filter((one) => isCause(one, known, ready));
+    const did = describeEffects(node, known, ready);
     if (came.length === 0 && did.length === 0) return;
-    if (this.#isFull) did.push(...sent(ready.messages), ...sent(ready.messagesAfterSync));
+    if (this.#isFull)
+      did.push(...describeSent(ready.messages), ...describeSent(ready.messagesAfterSync));
     const arrow = causes.length > 0 && did.length > 0 ? ['=>'] : [];
-    this.#write(node, [...listed(causes.map(format.input)), ...arrow, ...listed(did)]);
+    this.#write(node, [...formatList(causes.map(format.input)), ...arrow, ...formatList(did)]);
   }
 
-  written({ node }: Life, file: string, end: number, records: readonly WalRecords[]): void {
+  written({ node }: Incarnation, file: string, end: number, records: readonly WalRecords[]): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     lane.unsynced.push({ file, end, records });
     if (this.#isFull)
-      this.#write(node, [`writes ${summary(records).join(', ')} to ${file}:${end}`]);
+      this.#write(node, [`writes ${summarizeRecords(records).join(', ')} to ${file}:${end}`]);
   }
 
   synced(node: NodeId, file: string, bytes: number): void {
@@ -151,52 +160,55 @@ export class Trace implements SimObserver {
     if (lane === undefined) return;
     const done = lane.unsynced.filter((one) => one.file === file && one.end <= bytes);
     lane.unsynced = lane.unsynced.filter((one) => !done.includes(one));
-    const what = summary(done.flatMap(({ records }) => records));
+    const what = summarizeRecords(done.flatMap(({ records }) => records));
     if (what.length > 0) this.#write(node, [`disk has ${what.join(', ')}`]);
     else if (this.#isFull) this.#write(node, [`disk has ${file}:${bytes}`]);
   }
 
-  applied({ node }: Life, entry: Entry, applied: Applied | undefined): void {
+  applied({ node }: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void {
     if (!this.#isFull) return;
     const again = applied?.isRepeated === true ? ', which was before: without effect' : '';
     this.#write(node, [`applies ${format.contents([entry])}${again}`]);
   }
 
-  snapshot({ node }: Life, event: SnapshotEvent): void {
+  snapshot({ node }: Incarnation, event: SnapshotEvent): void {
     const text = format.snapshot(event);
     if (text !== undefined) this.#write(node, [text]);
   }
 
-  submitted({ node }: Life, number: number, what: Request): void {
+  submitted({ node }: Incarnation, number: number, what: Request): void {
     this.#nodes.get(node)?.isRead.set(number, what.type === 'read');
     this.#write(node, [`client asks #${number} ${format.request(what)}`]);
   }
 
-  answered({ node }: Life, number: number, what: Answer): void {
+  answered({ node }: Incarnation, number: number, what: StoreResponse): void {
     const isRead = this.#nodes.get(node)?.isRead;
     const text = format.answer(what, isRead?.get(number) ?? false);
     isRead?.delete(number);
     this.#write(node, [`answers #${number} ${text}`]);
   }
 
-  changeSubmitted({ node }: Life, number: number, { voters }: MembershipChange): void {
+  changeSubmitted({ node }: Incarnation, number: number, { voters }: MembershipChange): void {
     this.#write(node, [`client asks #${number} members ${voters.join(' ')}`]);
   }
 
-  changeAnswered({ node }: Life, number: number, answer: ChangeAnswer): void {
+  changeAnswered({ node }: Incarnation, number: number, answer: ChangeResponse): void {
     const text =
       answer.type === 'ok' ? `ok (index ${answer.index})` : `${answer.type}: ${answer.error}`;
     this.#write(node, [`answers #${number} ${text}`]);
   }
 
-  happened({ kind, node, detail, message }: Happening): void {
-    if (!this.#isFull && (HUSHED.has(kind) || isRoutine(message))) return;
+  happened({ kind, node, detail, message }: EnvironmentEvent): void {
+    if (!this.#isFull && (OMITTED_IN_STORY.has(kind) || isRoutine(message))) return;
     const text = kind.replaceAll('-', ' ');
-    const said = kind.startsWith('fault-') ? text.toUpperCase() : text;
+    const label = kind.startsWith('fault-') ? text.toUpperCase() : text;
     const details = [detail, message && format.peerMessage(message)].filter(
       (one) => one !== undefined,
     );
-    this.#write(node, [details.length === 0 ? `* ${said}` : `* ${said}:`, ...listed(details)]);
+    this.#write(node, [
+      details.length === 0 ? `* ${label}` : `* ${label}:`,
+      ...formatList(details),
+    ]);
   }
 
   /** Writes the last line of the trace. */
@@ -207,23 +219,23 @@ export class Trace implements SimObserver {
   }
 
   #unsynced({ unsynced }: Lane): string[] {
-    return summary(unsynced.flatMap(({ records }) => records));
+    return summarizeRecords(unsynced.flatMap(({ records }) => records));
   }
 
   #write(node: NodeId | undefined, parts: readonly string[], mark?: string): void {
     const { now, sink } = this.#options;
     const known = node === undefined ? undefined : this.#nodes.get(node)?.known;
-    const shown = mark ?? (known === undefined ? undefined : cell(known));
+    const shown = mark ?? (known === undefined ? undefined : formatLane(known));
     const at = node === undefined ? {} : { node, ...(shown === undefined ? {} : { cell: shown }) };
     for (const line of this.#lanes.lines(now(), at, parts)) sink(line);
   }
 }
 
 /** Summarizes WAL records, for example as `t3 vote n1` and `5..7@3`. */
-function summary(records: readonly WalRecords[]): string[] {
+function summarizeRecords(records: readonly WalRecords[]): string[] {
   let hard: HardState | undefined;
   for (const { hardState } of records) hard = hardState ?? hard;
-  const entries = written(records.map((one) => one.entries ?? []));
+  const entries = mergeWrites(records.map((one) => one.entries ?? []));
   const bases = records.flatMap(({ base }) => base ?? []);
   return [
     ...(hard === undefined ? [] : [format.hardState(hard)]),
@@ -233,7 +245,7 @@ function summary(records: readonly WalRecords[]): string[] {
 }
 
 /** Formats items as `a; b (3 times); c`, in parts that are not wrapped. */
-function listed(items: readonly string[]): string[] {
+function formatList(items: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
   return [...counts].map(([item, count], i) => {

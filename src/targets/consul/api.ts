@@ -1,5 +1,5 @@
 import type { HttpRequest } from '../../contracts/target.ts';
-import type { Attempted } from '../../raft/client/session-client.ts';
+import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import type { Connection } from '../http/connection.ts';
 import { tryParseJson } from '../responses.ts';
 
@@ -32,7 +32,7 @@ interface TxnResponse {
 }
 
 /** A client for one server's HTTP API, without retries. `endMs` is a `performance.now()` time. */
-export class Api {
+export class ConsulApi {
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
@@ -45,7 +45,7 @@ export class Api {
     endMs: number,
   ): Promise<KeyEntry | Exclude<ApiResult, { readonly type: 'answer' }>> {
     const mode = readMode === 'default' ? '' : `?${readMode}`;
-    const reply = await this.send({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
+    const reply = await this.send({ method: 'GET', path: `${keyPath(key)}${mode}` }, endMs);
     if (reply.type !== 'answer') return reply;
     if (reply.status === 404) return { value: null, modifyIndex: 0 };
     return (
@@ -62,7 +62,7 @@ export class Api {
     const error = response?.Errors?.[0]?.What;
     if (typeof error === 'string') return { type: 'rolled-back', error };
     const results = response?.Results;
-    if (reply.status !== 200 || results === undefined) return unexpected(reply.body);
+    if (reply.status !== 200 || results === undefined) return unexpectedResponse(reply.body);
     return { type: 'committed', results: Array.isArray(results) ? results : [] };
   }
 
@@ -83,16 +83,19 @@ export class Api {
   }
 }
 
-export function done(applied: boolean): Attempted {
+export function okResult(applied: boolean): AttemptOutcome {
   return { type: 'ok', value: null, applied, served: {} };
 }
 
-export function pathOf(key: string): string {
+export function keyPath(key: string): string {
   return `/v1/kv/${encodeURIComponent(key)}`;
 }
 
 /** An unparsable response leaves the outcome unknown. */
-export function unexpected(body: string): { readonly type: 'unknown'; readonly error: string } {
+export function unexpectedResponse(body: string): {
+  readonly type: 'unknown';
+  readonly error: string;
+} {
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { answerText, type RudeServer, startAnswering } from '../testing/rude-server.ts';
+import { httpResponse, type RawServer, startScriptedRawServer } from '../testing/raw-server.ts';
 import { makeConsulTarget } from './index.ts';
 
 const WRITE: Invocation = { f: 'write', key: 'a/b', value: 5 };
@@ -16,9 +16,9 @@ const entry = (value: unknown): string =>
   ]);
 
 async function startScriptedServer(
-  ...responses: Parameters<typeof startAnswering>[0]
-): Promise<RudeServer> {
-  const server = await startAnswering(responses);
+  ...responses: Parameters<typeof startScriptedRawServer>[0]
+): Promise<RawServer> {
+  const server = await startScriptedRawServer(responses);
   onTestFinished(() => server[Symbol.asyncDispose]());
   return server;
 }
@@ -54,8 +54,8 @@ test('a write that was never sent fails', async () => {
 
 test('a connection that closes after a response does not affect the next request', async () => {
   const server = await startScriptedServer(
-    (socket) => socket.end(answerText(200, 'true')),
-    answerText(200, 'true'),
+    (socket) => socket.end(httpResponse(200, 'true')),
+    httpResponse(200, 'true'),
   );
   const options = { readMode: 'default', model: 'register', inSessions: false };
   await using client = makeConsulTarget().connect(server.url, options);
@@ -75,7 +75,7 @@ test.each([
   ['info', 'rpc error making call: EOF'],
   ['info', 'what nobody has ever heard of'],
 ])('a write completes as %s after the response 500 %s', async (type, text) => {
-  const server = await startScriptedServer(answerText(500, text));
+  const server = await startScriptedServer(httpResponse(500, text));
   expect(await invoke(server, WRITE)).toEqual({ type, error: `500 ${text}` });
   expect(server.seen).toHaveLength(1);
 });
@@ -85,52 +85,55 @@ test.each([
   ['consistent', '/v1/kv/k?consistent'],
   ['stale', '/v1/kv/k?stale'],
 ])('a read in mode %s requests %s', async (readMode, path) => {
-  const server = await startScriptedServer(answerText(200, entry(7)));
+  const server = await startScriptedServer(httpResponse(200, entry(7)));
   expect(await invoke(server, READ, readMode)).toEqual({ type: 'ok', value: 7 });
   expect(server.seen[0]).toContain(`GET ${path} HTTP`);
 });
 
 test('an empty 404 reads as a missing key, but a 404 with a body has an unknown outcome', async () => {
-  expect(await invoke(await startScriptedServer(answerText(404, '')), READ)).toEqual({
+  expect(await invoke(await startScriptedServer(httpResponse(404, '')), READ)).toEqual({
     type: 'ok',
     value: null,
   });
-  const stranger = await startScriptedServer(answerText(404, 'no such page'));
+  const stranger = await startScriptedServer(httpResponse(404, 'no such page'));
   expect(await invoke(stranger, READ)).toMatchObject({ type: 'info' });
 });
 
 test('compare-and-set sends the modify index of the value that it read', async () => {
-  const server = await startScriptedServer(answerText(200, entry(5)), answerText(200, 'true'));
+  const server = await startScriptedServer(httpResponse(200, entry(5)), httpResponse(200, 'true'));
   expect(await invoke(server, CAS, 'stale')).toEqual({ type: 'ok', value: [5, 6] });
   expect(server.seen[0]).toContain('GET /v1/kv/k?consistent HTTP');
   expect(server.seen[1]).toContain('PUT /v1/kv/k?cas=42 HTTP');
 });
 
 test('compare-and-set that reads a different value reports a mismatch and sends no write', async () => {
-  const server = await startScriptedServer(answerText(200, entry(1)));
+  const server = await startScriptedServer(httpResponse(200, entry(1)));
   expect(await invoke(server, CAS)).toEqual({ type: 'ok', value: [5, 6], applied: false });
   expect(server.seen).toHaveLength(1);
 });
 
 test('compare-and-set has an unknown outcome only after its write was sent', async () => {
   expect(await invoke(await startScriptedServer(), CAS)).toMatchObject({ type: 'fail' });
-  const overtaken = await startScriptedServer(answerText(200, entry(5)), answerText(200, 'false'));
+  const overtaken = await startScriptedServer(
+    httpResponse(200, entry(5)),
+    httpResponse(200, 'false'),
+  );
   expect(await invoke(overtaken, CAS)).toMatchObject({ type: 'fail' });
-  const dropped = await startScriptedServer(answerText(200, entry(5)));
+  const dropped = await startScriptedServer(httpResponse(200, entry(5)));
   expect(await invoke(dropped, CAS)).toMatchObject({ type: 'info' });
   expect(dropped.seen).toHaveLength(2);
 });
 
 test.each([
-  [answerText(200, '{"Results":[],"Errors":null}'), 'ok'],
+  [httpResponse(200, '{"Results":[],"Errors":null}'), 'ok'],
   [
-    answerText(409, '{"Errors":[{"What":"failed to check index, key \\"k\\" doesn\'t exist"}]}'),
+    httpResponse(409, '{"Errors":[{"What":"failed to check index, key \\"k\\" doesn\'t exist"}]}'),
     'fail',
   ],
-  [answerText(200, 'true'), 'info'],
-  [answerText(409, '{"Results":null}'), 'info'],
+  [httpResponse(200, 'true'), 'info'],
+  [httpResponse(409, '{"Results":null}'), 'info'],
 ])('compare-and-delete checks the index in a transaction: %j is %s', async (response, type) => {
-  const server = await startScriptedServer(answerText(200, entry(5)), response);
+  const server = await startScriptedServer(httpResponse(200, entry(5)), response);
   expect(await invoke(server, { ...CAS, value: [5, null] })).toMatchObject({ type });
   expect(server.seen[1]).toContain(
     '[{"KV":{"Verb":"check-index","Key":"k","Index":42}},{"KV":{"Verb":"delete","Key":"k"}}]',
@@ -138,7 +141,7 @@ test.each([
 });
 
 const ACQUIRE: Invocation = { f: 'acquire', key: 'k', value: 1_000 };
-const SESSION = answerText(200, '{"ID":"s"}');
+const SESSION = httpResponse(200, '{"ID":"s"}');
 
 test('an acquire has an unknown outcome only after the lock request was sent', async () => {
   const early = await startScriptedServer((socket) => socket.destroy());
@@ -152,10 +155,10 @@ test('an acquire has an unknown outcome only after the lock request was sent', a
 
 test("the client registers the sessions' catalog node when it is missing", async () => {
   const server = await startScriptedServer(
-    answerText(500, 'rpc error making call: apply failed: Missing node registration'),
-    answerText(200, 'true'),
+    httpResponse(500, 'rpc error making call: apply failed: Missing node registration'),
+    httpResponse(200, 'true'),
     SESSION,
-    answerText(200, '{"Results":[{"KV":{"LockIndex":1}}]}'),
+    httpResponse(200, '{"Results":[{"KV":{"LockIndex":1}}]}'),
   );
   expect(await invoke(server, ACQUIRE)).toEqual({ type: 'ok', value: 1 });
   expect(server.seen[1]).toMatch(/^PUT \/v1\/catalog\/register .*"Node":"gong-sessions"/s);
@@ -166,14 +169,14 @@ test.each([
   ['failed to lock key "k", lock is already held', { type: 'ok', applied: false }],
   ['invalid session "s"', { type: 'fail' }],
 ])('an acquire that is rolled back with %s gives %o', async (What, completion) => {
-  const rolledBack = answerText(409, JSON.stringify({ Errors: [{ What }] }));
+  const rolledBack = httpResponse(409, JSON.stringify({ Errors: [{ What }] }));
   const server = await startScriptedServer(SESSION, rolledBack, (socket) => socket.destroy());
   expect(await invoke(server, ACQUIRE)).toMatchObject(completion);
   expect(server.seen[2]).toContain('/v1/session/destroy/s ');
 });
 
 test('a release checks its token with a consistent read and is unknown without a response', async () => {
-  const held = answerText(200, '[{"ModifyIndex":9,"LockIndex":3,"Session":"s"}]');
+  const held = httpResponse(200, '[{"ModifyIndex":9,"LockIndex":3,"Session":"s"}]');
   const server = await startScriptedServer(held, (socket) => socket.destroy());
   const release = { f: 'release', key: 'k', value: 3 };
   expect(await invoke(server, release, 'stale')).toMatchObject({ type: 'info' });

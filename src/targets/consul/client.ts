@@ -1,21 +1,21 @@
 import type { Client, Served } from '../../contracts/client.ts';
 import type { ConnectOptions, HttpRequest } from '../../contracts/target.ts';
-import { type Call, callOf } from '../../raft/client/calls.ts';
-import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { type Call, toStoreCall } from '../../raft/client/calls.ts';
+import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { Connection } from '../http/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
-import { Api, done, pathOf, unexpected } from './api.ts';
-import { Locks } from './locks.ts';
+import { ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
+import { ConsulLocks } from './locks.ts';
 
 export const MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
 const TARGET = { target: 'consul', code: 'GONG-E404', models: MODELS };
 
-const CONFLICT: Attempted = {
+const CONFLICT: AttemptOutcome = {
   type: 'refused',
   error: 'another client changed the key after it was read',
 };
 
-export interface Server {
+export interface ConsulServerInfo {
   /** Returns the name of the server, which serves stale reads. Other requests may be forwarded. */
   readonly nameOf: () => string | undefined;
   /** The minimum session TTL that the server accepts. */
@@ -25,39 +25,39 @@ export interface Server {
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
-  server: Server,
+  server: ConsulServerInfo,
 ): Client {
   const connection = new Connection(url);
-  const requests = new ConsulOperations(new Api(connection), readMode, server);
+  const requests = new ConsulOperations(new ConsulApi(connection), readMode, server);
   return {
     async invoke(invocation, deadlineNs) {
-      const call = callOf(model, invocation);
+      const call = toStoreCall(model, invocation);
       const attempted =
         call === undefined
           ? undefined
           : requests.attempt(call, performance.now() + deadlineNs / 1e6);
       if (attempted === undefined) throw unsupportedOperationError(invocation, model, TARGET);
-      return completionAs(model, invocation, await attempted);
+      return outcomeToCompletion(model, invocation, await attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
   };
 }
 
 class ConsulOperations {
-  readonly #api: Api;
-  readonly #locks: Locks;
+  readonly #api: ConsulApi;
+  readonly #locks: ConsulLocks;
   readonly #readMode: string;
   readonly #nameOf: () => string | undefined;
 
-  constructor(api: Api, readMode: string, { nameOf, sessionSecondsMin }: Server) {
+  constructor(api: ConsulApi, readMode: string, { nameOf, sessionSecondsMin }: ConsulServerInfo) {
     this.#api = api;
-    this.#locks = new Locks(api, sessionSecondsMin);
+    this.#locks = new ConsulLocks(api, sessionSecondsMin);
     this.#readMode = readMode;
     this.#nameOf = nameOf;
   }
 
   /** Returns undefined for an operation that Consul's key-value store does not support. */
-  attempt(call: Call, endMs: number): Promise<Attempted> | undefined {
+  attempt(call: Call, endMs: number): Promise<AttemptOutcome> | undefined {
     if (call.type === 'read') return call.of === 'value' ? this.#read(call.key, endMs) : undefined;
     const { command } = call;
     if (command.type === 'put') return this.#change(putRequest(command.key, command.value), endMs);
@@ -68,7 +68,7 @@ class ConsulOperations {
     return command.type === 'cas' ? this.#compareAndSet(command, endMs) : undefined;
   }
 
-  async #read(key: string, endMs: number): Promise<Attempted> {
+  async #read(key: string, endMs: number): Promise<AttemptOutcome> {
     const read = await this.#api.entry(key, this.#readMode, endMs);
     if ('error' in read) return read;
     const name = this.#readMode === 'stale' ? this.#nameOf() : undefined;
@@ -77,11 +77,11 @@ class ConsulOperations {
   }
 
   /** Sends an unconditional write. */
-  async #change(request: HttpRequest, endMs: number): Promise<Attempted> {
+  async #change(request: HttpRequest, endMs: number): Promise<AttemptOutcome> {
     const response = await this.#api.send(request, endMs);
     if (response.type !== 'answer') return response;
-    if (response.body.trim() === 'true') return done(true);
-    return unexpected(response.body);
+    if (response.body.trim() === 'true') return okResult(true);
+    return unexpectedResponse(response.body);
   }
 
   /**
@@ -95,41 +95,41 @@ class ConsulOperations {
       to,
     }: { readonly key: string; readonly from: string | null; readonly to: string | null },
     endMs: number,
-  ): Promise<Attempted> {
+  ): Promise<AttemptOutcome> {
     const read = await this.#api.entry(key, 'consistent', endMs);
     // Only the read failed, so the key was certainly not changed.
     if ('error' in read)
       return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
-    if (read.value !== from) return done(false);
+    if (read.value !== from) return okResult(false);
     if (to === null)
-      return from === null ? done(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
+      return from === null ? okResult(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
     const request = putRequest(key, to);
     const path = `${request.path}?cas=${read.modifyIndex}`;
     const response = await this.#api.send({ ...request, path }, endMs);
     if (response.type !== 'answer') return response;
-    if (response.body.trim() === 'true') return done(true);
-    return response.body.trim() === 'false' ? CONFLICT : unexpected(response.body);
+    if (response.body.trim() === 'true') return okResult(true);
+    return response.body.trim() === 'false' ? CONFLICT : unexpectedResponse(response.body);
   }
 
   /**
    * `DELETE ?cas=` also returns true when the key is already gone (`kvsDeleteCASTxn`), so two clients could
    * both delete one version. `check-index` fails for a missing key.
    */
-  async #deleteVersion(Key: string, Index: number, endMs: number): Promise<Attempted> {
+  async #deleteVersion(Key: string, Index: number, endMs: number): Promise<AttemptOutcome> {
     const operations = [
       { Verb: 'check-index', Key, Index },
       { Verb: 'delete', Key },
     ];
     const result = await this.#api.transact(operations, endMs);
-    if (result.type === 'committed') return done(true);
+    if (result.type === 'committed') return okResult(true);
     return result.type === 'rolled-back' ? CONFLICT : result;
   }
 }
 
 function putRequest(key: string, body: string): HttpRequest {
-  return { method: 'PUT', path: pathOf(key), body };
+  return { method: 'PUT', path: keyPath(key), body };
 }
 
 function deleteRequest(key: string): HttpRequest {
-  return { method: 'DELETE', path: pathOf(key) };
+  return { method: 'DELETE', path: keyPath(key) };
 }

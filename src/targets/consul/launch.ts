@@ -1,20 +1,20 @@
 import { spawnSync } from 'node:child_process';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../install/find.ts';
-import { addressesOf, directAddress, type RelayPlan } from '../relay/announced.ts';
-import type { KeptProgram } from '../relay/run-to-end.ts';
-import type { Place } from '../relay/tcp.ts';
+import { planAddresses, directAddress, type RelayPlan } from '../relay/announced.ts';
+import type { WrappedProgram } from '../relay/run-and-exit.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
 import { consulSettings } from './settings.ts';
 
 const VERSION_TIMEOUT_MS = 30_000;
 
 /** The argument of `wrapper.ts`. */
-export interface KeptConsul extends KeptProgram {
+export interface ConsulLaunch extends WrappedProgram {
   readonly relay: RelayPlan;
 }
 
-export interface ConsulNodeParts {
+export interface ConsulNodeOptions {
   readonly program: FoundProgram;
   /** True for Consul 1.14 and later (see `hasGrpcTlsPort`). */
   readonly hasGrpcTls?: boolean;
@@ -31,11 +31,11 @@ export interface ConsulNodeParts {
  */
 export function consulNode(
   request: LaunchRequest,
-  { program, wrapper, hasGrpcTls = false }: ConsulNodeParts,
+  { program, wrapper, hasGrpcTls = false }: ConsulNodeOptions,
 ): LaunchSpec {
   const { peerPort, peers } = request;
   const { file: command, env } = program;
-  const addresses = addressesOf(request);
+  const addresses = planAddresses(request);
   // Older versions reject the unknown key.
   const versionArgs = hasGrpcTls ? ['-hcl=ports { grpc_tls = -1 }'] : [];
   if (addresses === undefined) {
@@ -45,11 +45,11 @@ export function consulNode(
     const args = buildArgs(request, { listens: own.host, announced: own, others });
     return { command, args: [...args, ...versionArgs], env };
   }
-  const { announcedBy, sourceOf, planFor } = addresses;
-  const announced = announcedBy(request.node);
-  const listens = sourceOf(request.node);
-  const others = peers.map(({ id }) => gossipAddress(announcedBy(id)));
-  const launch: KeptConsul = {
+  const { announcedAddress, sourceAddress, planFor } = addresses;
+  const announced = announcedAddress(request.node);
+  const listens = sourceAddress(request.node);
+  const others = peers.map(({ id }) => gossipAddress(announcedAddress(id)));
+  const launch: ConsulLaunch = {
     command,
     args: [...buildArgs(request, { listens, announced, others }), ...versionArgs],
     env,
@@ -81,13 +81,13 @@ function gossipPort(serverPort: number): number {
   return serverPort - 1;
 }
 
-function gossipAddress({ host, port }: Place): string {
+function gossipAddress({ host, port }: TcpAddress): string {
   return `${host}:${gossipPort(port)}`;
 }
 
 interface Addresses {
   readonly listens: string;
-  readonly announced: Place;
+  readonly announced: TcpAddress;
   /** The gossip addresses of the other nodes. */
   readonly others: readonly string[];
 }

@@ -1,8 +1,8 @@
 import type { Call } from '../../raft/client/calls.ts';
-import type { Attempted } from '../../raft/client/session-client.ts';
+import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
 import { tryParseJson } from '../responses.ts';
-import { type Api, done, pathOf, unexpected } from './api.ts';
+import { type ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
@@ -21,17 +21,17 @@ const SESSION_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
  * Implements locks with one session per acquire. The fencing token is the key's `LockIndex`, which
  * increases whenever another session gets the lock.
  */
-export class Locks {
-  readonly #api: Api;
+export class ConsulLocks {
+  readonly #api: ConsulApi;
   readonly #secondsMin: number;
 
   /** @param secondsMin - the minimum session TTL that the servers accept */
-  constructor(api: Api, secondsMin: number) {
+  constructor(api: ConsulApi, secondsMin: number) {
     this.#api = api;
     this.#secondsMin = secondsMin;
   }
 
-  async attempt(command: LockCommand, endMs: number): Promise<Attempted> {
+  async attempt(command: LockCommand, endMs: number): Promise<AttemptOutcome> {
     const { key } = command;
     if (command.type === 'acquire') return this.#acquire(key, command.ttlMs, endMs);
     // Any client may present a token, so read the key to find the token's session.
@@ -39,13 +39,13 @@ export class Locks {
     // Only a read was sent.
     if ('error' in entry)
       return { type: 'refused', error: `could not check the token: ${entry.error}` };
-    if (entry.holder?.lockIndex !== command.token) return done(false);
+    if (entry.holder?.lockIndex !== command.token) return okResult(false);
     const { session } = entry.holder;
     if (command.type === 'renew') return this.#renew(session, command.ttlMs, endMs);
     return this.#release(key, session, endMs);
   }
 
-  async #acquire(key: string, ttlMs: number, endMs: number): Promise<Attempted> {
+  async #acquire(key: string, ttlMs: number, endMs: number): Promise<AttemptOutcome> {
     const created = await this.#createSession(ttlMs, endMs);
     // The session may exist, but the lock was never requested.
     if (created.type !== 'answer')
@@ -58,18 +58,18 @@ export class Locks {
     const result = await this.#api.transact([{ Verb: 'lock', Key: key, Session: session }], endMs);
     if (result.type === 'committed') {
       const token = result.results[0]?.KV?.LockIndex;
-      if (typeof token !== 'number') return unexpected(JSON.stringify(result.results));
+      if (typeof token !== 'number') return unexpectedResponse(JSON.stringify(result.results));
       return { type: 'ok', value: token, applied: true, served: {} };
     }
     if (result.type !== 'rolled-back') return result;
     await this.#destroy(session, endMs);
     // Other errors, such as an expired session, reveal nothing about the lock.
     const { error } = result;
-    return error.endsWith('lock is already held') ? done(false) : { type: 'refused', error };
+    return error.endsWith('lock is already held') ? okResult(false) : { type: 'refused', error };
   }
 
   /** Creates a session, registering `SESSION_NODE` in the catalog first if it is missing. */
-  async #createSession(ttlMs: number, endMs: number): ReturnType<Api['send']> {
+  async #createSession(ttlMs: number, endMs: number): ReturnType<ConsulApi['send']> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
@@ -89,28 +89,28 @@ export class Locks {
     return this.#put('/v1/session/create', endMs, session);
   }
 
-  async #renew(session: string, ttlMs: number, endMs: number): Promise<Attempted> {
+  async #renew(session: string, ttlMs: number, endMs: number): Promise<AttemptOutcome> {
     const response = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
     if (response.type !== 'answer') return response;
     const ttl = (
       tryParseJson(response.body) as readonly { readonly TTL?: unknown }[] | undefined
     )?.[0]?.TTL;
-    if (typeof ttl !== 'string') return unexpected(response.body);
-    if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return done(true);
+    if (typeof ttl !== 'string') return unexpectedResponse(response.body);
+    if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return okResult(true);
     // The lock is unchanged.
     return { type: 'refused', error: 'a renewal cannot change whether a session expires' };
   }
 
-  async #release(key: string, session: string, endMs: number): Promise<Attempted> {
+  async #release(key: string, session: string, endMs: number): Promise<AttemptOutcome> {
     const response = await this.#put(
-      `${pathOf(key)}?release=${encodeURIComponent(session)}`,
+      `${keyPath(key)}?release=${encodeURIComponent(session)}`,
       endMs,
     );
     if (response.type !== 'answer') return response;
     const isReleased = tryParseJson(response.body);
-    if (typeof isReleased !== 'boolean') return unexpected(response.body);
+    if (typeof isReleased !== 'boolean') return unexpectedResponse(response.body);
     if (isReleased) await this.#destroy(session, endMs);
-    return done(isReleased);
+    return okResult(isReleased);
   }
 
   /** Removes a session that holds no lock, so the outcome does not matter. */
@@ -118,7 +118,7 @@ export class Locks {
     await this.#put(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
   }
 
-  #put(path: string, endMs: number, json?: object): ReturnType<Api['send']> {
+  #put(path: string, endMs: number, json?: object): ReturnType<ConsulApi['send']> {
     const body = json === undefined ? '' : JSON.stringify(json);
     return this.#api.send({ method: 'PUT', path, body }, endMs);
   }

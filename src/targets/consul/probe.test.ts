@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { answerText, startRudeServer } from '../testing/rude-server.ts';
+import { httpResponse, startRawServer } from '../testing/raw-server.ts';
 import { Prober } from './probe.ts';
 
 const PORT = '8300';
@@ -8,7 +8,7 @@ const PORT = '8300';
 test('the probe falls back to /v1/status/leader when /v1/agent/self does not respond', async () => {
   const cluster = { leader: 'n1', term: 2, blocked: '' };
   const start = (name: string) =>
-    startRudeServer((socket) =>
+    startRawServer((socket) =>
       socket.on('data', (request) => {
         const address = `${cluster.leader}:${PORT}`;
         const raft = { state: name === cluster.leader ? 'Leader' : 'Follower', term: cluster.term };
@@ -19,7 +19,7 @@ test('the probe falls back to /v1/status/leader when /v1/agent/self does not res
         };
         const isSelf = request.includes('/v1/agent/self');
         if (isSelf && name === cluster.blocked) socket.destroy();
-        else socket.write(answerText(200, JSON.stringify(isSelf ? self : address)));
+        else socket.write(httpResponse(200, JSON.stringify(isSelf ? self : address)));
       }),
     );
   await using n1 = await start('n1');

@@ -10,10 +10,10 @@ import { SECOND } from '../../lib/duration.ts';
 import { certificateFile } from '../../raft/node/testing/identities.ts';
 import { freePort } from '../../raft/node/testing/ports.ts';
 import { present } from '../../dev/testing/present.ts';
-import { type Access, openAccess, readAccess } from './access.ts';
+import { type EtcdCredentials, anonymousCredentials, readCredentials } from './access.ts';
 import { Gateway } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
-import { parseTunables } from './settings.ts';
+import { parseSettings } from './settings.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
@@ -57,10 +57,13 @@ async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []
 }
 
 /** Creates users and enables authentication. */
-async function enableAuthentication(url: string, access: Access = openAccess()): Promise<void> {
+async function enableAuthentication(
+  url: string,
+  access: EtcdCredentials = anonymousCredentials(),
+): Promise<void> {
   await using gateway = new Gateway(url, access);
   const send = async (what: string, body: object): Promise<void> => {
-    const result = await gateway.ask(`/v3/auth/${what}`, body, 20 * SECOND);
+    const result = await gateway.send(`/v3/auth/${what}`, body, 20 * SECOND);
     expect(result).toMatchObject({ type: 'answer' });
   };
   await vi.waitFor(() => send('user/add', { name: 'root', password: PASSWORD }), WAIT);
@@ -143,7 +146,7 @@ describe.runIf(await present('etcd'))('an etcd cluster with authentication', () 
     // The gateway would use the certificate's common name as the user name.
     vi.stubEnv('ETCDCTL_PASSWORD', PASSWORD);
     onTestFinished(() => void vi.unstubAllEnvs());
-    await enableAuthentication(url, readAccess(parseTunables(own)));
+    await enableAuthentication(url, readCredentials(parseSettings(own)));
     const both = probe({ ...own, 'etcd.user': 'root' });
     await expect(both).rejects.toThrow(refusal('common name'));
   });

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { EtcdTunables } from './settings.ts';
+import type { EtcdSettings } from './settings.ts';
 
 /** etcdctl's variable for the password. Settings cannot hold it, as they are saved with the run. */
 const PASSWORD_VARIABLE = 'ETCDCTL_PASSWORD';
@@ -14,7 +14,7 @@ export interface User {
 }
 
 /** The credentials for an existing etcd cluster. */
-export interface Access {
+export interface EtcdCredentials {
   /** The trusted CA and the client certificate. */
   readonly tls: tls.SecureContext | undefined;
   readonly user: User | undefined;
@@ -22,22 +22,25 @@ export interface Access {
   readonly tokens: Map<string, string>;
 }
 
-export function openAccess(): Access {
+export function anonymousCredentials(): EtcdCredentials {
   return { tls: undefined, user: undefined, tokens: new Map() };
 }
 
 /** @throws UserError (`usage`, GONG-E229) for a missing or invalid file or password */
-export function readAccess(settings: EtcdTunables): Access {
+export function readCredentials(settings: EtcdSettings): EtcdCredentials {
   return { tls: readTls(settings), user: readUser(settings), tokens: new Map() };
 }
 
 /** Returns the `Authorization` header with the node's most recent token, if there is one. */
-export function headersOf({ tokens }: Access, url: string): Readonly<Record<string, string>> {
+export function authHeaders(
+  { tokens }: EtcdCredentials,
+  url: string,
+): Readonly<Record<string, string>> {
   const token = tokens.get(url) ?? '';
   return token === '' ? {} : { Authorization: token };
 }
 
-function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined {
+function readUser({ user: name, passwordFile }: EtcdSettings): User | undefined {
   if (name === '') {
     if (passwordFile === '') return undefined;
     throw accessError(
@@ -62,7 +65,7 @@ const CREDENTIALS_FIX =
   'pass --set etcd.user=NAME, with the password in the environment variable ' +
   `${PASSWORD_VARIABLE} or in --set etcd.passwordFile=FILE`;
 
-function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undefined {
+function readTls({ cert, key, cacert }: EtcdSettings): tls.SecureContext | undefined {
   if (cert === '' && key === '' && cacert === '') return undefined;
   const fix =
     'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
@@ -102,10 +105,10 @@ function accessError(what: string, why: string, fix: string): UserError {
 }
 
 /** Converts a request's authentication or TLS error to a UserError. Otherwise returns undefined. */
-export function whyShutOut(
+export function explainAccessError(
   url: string,
   error: string,
-  { user, tls }: Access,
+  { user, tls }: EtcdCredentials,
 ): UserError | undefined {
   const found = ACCESS_ERRORS.find(({ pattern }) => pattern.test(error));
   if (found === undefined) return undefined;

@@ -2,10 +2,10 @@ import type { AdminOutcome } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { Gateway, type GatewayResult, recordsOf } from './gateway.ts';
+import { Gateway, type GatewayResult, asRecords } from './gateway.ts';
 import type { LaunchedNodes } from './launched-nodes.ts';
 import type { MemberNames } from './members.ts';
-import { type Invitation, JOIN } from './standing-by.ts';
+import { type Invitation, JOIN_PATH } from './standby.ts';
 
 /** Implements membership changes and leadership transfers for etcd. */
 export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<TargetAdmin> {
@@ -28,14 +28,14 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
       switch (step.type) {
         case 'add': {
           const peerURLs = [nodes.peerUrlOf(step.name)];
-          const added = await gateway.ask('/v3/cluster/member/add', { peerURLs }, timeoutNs);
+          const added = await gateway.send('/v3/cluster/member/add', { peerURLs }, timeoutNs);
           return partialOutcome(added, `${step.name} was added but has not started`);
         }
         case 'invite':
           return await invite(step.member, members, { nodes, timeoutNs });
         case 'remove': {
           const { id: ID, name } = step.member;
-          const removed = await gateway.ask('/v3/cluster/member/remove', { ID }, timeoutNs);
+          const removed = await gateway.send('/v3/cluster/member/remove', { ID }, timeoutNs);
           return partialOutcome(removed, `${name} was removed`);
         }
         case 'none':
@@ -48,13 +48,13 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
     async transferLeadership(url, to, timeoutNs) {
       await using gateway = new Gateway(url);
       // Refresh the ids, because a member that was removed and added again has a new one.
-      await names.learn(gateway, timeoutNs);
+      await names.load(gateway, timeoutNs);
       const targetID = names.idOf(to);
       if (targetID === undefined) {
         return { type: 'refused', error: `no member is named ${to}` };
       }
       const path = '/v3/maintenance/transfer-leadership';
-      const result = await gateway.ask(path, { targetID }, timeoutNs);
+      const result = await gateway.send(path, { targetID }, timeoutNs);
       return result.type === 'answer' ? { type: 'done' } : result;
     },
   };
@@ -73,12 +73,12 @@ async function listMembers(
   nodes: LaunchedNodes,
   timeoutNs: number,
 ): Promise<readonly Member[] | undefined> {
-  const result = await gateway.ask('/v3/cluster/member/list', {}, timeoutNs);
+  const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
   if (result.type !== 'answer') return undefined;
-  return recordsOf(result.answer['members']).map(({ ID, name, peerURLs }) => {
+  return asRecords(result.response['members']).map(({ ID, name, peerURLs }) => {
     const [peerUrl = '']: readonly unknown[] = Array.isArray(peerURLs) ? peerURLs : [];
     const hasStarted = typeof name === 'string' && name !== '';
-    const known = hasStarted ? name : (nodes.nameAt(peerUrl) ?? '');
+    const known = hasStarted ? name : (nodes.nameByPeerUrl(peerUrl) ?? '');
     return { id: String(ID), name: known, peerUrl: String(peerUrl), hasStarted };
   });
 }
@@ -105,7 +105,7 @@ async function invite(
   members: readonly Member[],
   { nodes, timeoutNs }: { readonly nodes: LaunchedNodes; readonly timeoutNs: number },
 ): Promise<AdminOutcome> {
-  const url = nodes.urlOf(name);
+  const url = nodes.standbyUrlOf(name);
   if (url === undefined)
     return { type: 'unknown', error: `${name} was added but is not in standby` };
   const invitation: Invitation = {
@@ -113,7 +113,7 @@ async function invite(
     members: members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
   };
   await using gateway = new Gateway(url);
-  const result = await gateway.ask(JOIN, invitation, timeoutNs);
+  const result = await gateway.send(JOIN_PATH, invitation, timeoutNs);
   const why = result.type === 'answer' ? '' : `: ${result.error}`;
   return { type: 'unknown', error: `${name} was added but has not started${why}` };
 }

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { answerText, type RudeServer, startRudeServer } from '../testing/rude-server.ts';
+import { httpResponse, type RawServer, startRawServer } from '../testing/raw-server.ts';
 import { makeEtcdTarget } from './index.ts';
 
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
@@ -13,13 +13,13 @@ const HEADER = { member_id: '11', revision: '42', raft_term: '7' };
 /** Starts a fake node with a status and body per path. Other paths drop the connection. */
 async function startFakeEtcd(
   responses: Readonly<Record<string, readonly [number, unknown] | undefined>>,
-): Promise<RudeServer> {
-  const server = await startRudeServer((socket) => {
+): Promise<RawServer> {
+  const server = await startRawServer((socket) => {
     socket.on('data', (chunk: Buffer) => {
       const path = chunk.toString().split(' ')[1] ?? '';
       const response = responses[path];
       if (response === undefined) socket.destroy();
-      else socket.write(answerText(response[0], JSON.stringify(response[1])));
+      else socket.write(httpResponse(response[0], JSON.stringify(response[1])));
     });
   });
   onTestFinished(() => server[Symbol.asyncDispose]());
@@ -152,7 +152,7 @@ test('a leadership transfer addresses the member by its numeric id', async () =>
 test.each([{}, { 'etcd.user': 'root' }])(
   'the probe suggests https when a node closes a plain connection, with the settings %j',
   async (settings) => {
-    await using server = await startRudeServer((socket) => socket.on('data', () => socket.end()));
+    await using server = await startRawServer((socket) => socket.on('data', () => socket.end()));
     vi.stubEnv('ETCDCTL_PASSWORD', 'secret');
     onTestFinished(() => void vi.unstubAllEnvs());
     const target = makeEtcdTarget();

@@ -1,4 +1,4 @@
-import { NO_MEMBER } from './standing-by.ts';
+import { NOT_A_MEMBER_ERROR } from './standby.ts';
 
 const OLD_AUTH_REVISION_ERROR = 'etcdserver: revision of auth store is old';
 
@@ -16,7 +16,7 @@ const OLD_AUTH_REVISION_ERROR = 'etcdserver: revision of auth store is old';
  *   deadline exceeded", "context canceled": a proposal in flight is not withdrawn.
  */
 const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
-  [NO_MEMBER, 'etcd is not running on the node'],
+  [NOT_A_MEMBER_ERROR, 'etcd is not running on the node'],
   ['etcdserver: too many requests', 'checked before the request is proposed'],
   ['etcdserver: request is too large', 'checked before the request is proposed'],
   ['etcdserver: not capable', 'a node that has just started rejects all calls'],

@@ -1,13 +1,14 @@
 import { Connection } from '../http/connection.ts';
 import { tryParseJson } from '../responses.ts';
-import { type Access, headersOf, openAccess, type User } from './access.ts';
+import { type EtcdCredentials, authHeaders, anonymousCredentials, type User } from './access.ts';
 import { isDefinite, isTokenLost } from './errors.ts';
 
 /** An unvalidated JSON object from a response. */
-export type Fields = Readonly<Record<string, unknown>>;
+export type JsonFields = Readonly<Record<string, unknown>>;
 
 /** The result of one request to etcd's JSON gateway. */
-export type GatewayResult = { readonly type: 'answer'; readonly answer: Fields } | GatewayFailure;
+export type GatewayResult =
+  { readonly type: 'answer'; readonly response: JsonFields } | GatewayFailure;
 
 export interface GatewayFailure {
   /** `refused`: the request certainly had no effect. `unknown`: it may have, now or later. */
@@ -23,18 +24,18 @@ export interface GatewayFailure {
  */
 export class Gateway implements AsyncDisposable {
   readonly #url: string;
-  readonly #access: Access;
+  readonly #access: EtcdCredentials;
   readonly #connection: Connection;
 
   /** @param access - by default, the client is anonymous */
-  constructor(url: string, access: Access = openAccess()) {
+  constructor(url: string, access: EtcdCredentials = anonymousCredentials()) {
     this.#url = url;
     this.#access = access;
     this.#connection = new Connection(url, access.tls);
   }
 
   /** @param deadlineNs - the timeout, relative to now */
-  async ask(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
+  async send(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
     const { user, tokens } = this.#access;
     if (user === undefined || tokens.has(this.#url)) return this.#post(path, body, deadlineNs);
     const startedMs = performance.now();
@@ -50,7 +51,7 @@ export class Gateway implements AsyncDisposable {
     const { tokens } = this.#access;
     const result = await this.#post('/v3/auth/authenticate', { name, password }, deadlineNs);
     if (result.type === 'answer') {
-      const { token } = result.answer;
+      const { token } = result.response;
       tokens.set(this.#url, typeof token === 'string' ? token : '');
     } else if (result.error.includes('authentication is not enabled')) tokens.set(this.#url, '');
     else return { ...result, type: 'refused', error: `login failed: ${result.error}` };
@@ -58,20 +59,20 @@ export class Gateway implements AsyncDisposable {
   }
 
   async #post(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
-    const headers = headersOf(this.#access, this.#url);
+    const headers = authHeaders(this.#access, this.#url);
     const request = { method: 'POST', path, headers, body: JSON.stringify(body) } as const;
     const result = await this.#connection.exchange(request, deadlineNs);
     if (result.type !== 'answer') {
       return { ...result, type: result.type === 'never-sent' ? 'refused' : 'unknown' };
     }
-    const response = fieldsOf(tryParseJson(result.body));
+    const response = asFields(tryParseJson(result.body));
     if (response === undefined) {
       return {
         type: 'unknown',
         error: `status ${result.status} with a body that is not a JSON object: ${result.body.slice(0, 200).trim()}`,
       };
     }
-    if (result.status === 200) return { type: 'answer', answer: response };
+    if (result.status === 200) return { type: 'answer', response: response };
     // etcd 3.4 and 3.5 set both fields; later versions set only `message`.
     const text = response['message'] ?? response['error'];
     const error = `${result.status} ${JSON.stringify(text ?? null)}`;
@@ -86,23 +87,23 @@ export class Gateway implements AsyncDisposable {
 }
 
 /** Returns the value if it is a JSON object, and otherwise undefined. */
-export function fieldsOf(value: unknown): Fields | undefined {
+export function asFields(value: unknown): JsonFields | undefined {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as Fields)
+    ? (value as JsonFields)
     : undefined;
 }
 
 /** Reads a list of objects. Protocol Buffers omit empty lists, so a missing list is empty. */
-export function recordsOf(value: unknown): readonly Fields[] {
+export function asRecords(value: unknown): readonly JsonFields[] {
   if (!Array.isArray(value)) return [];
   return value.flatMap((one: unknown) => {
-    const fields = fieldsOf(one);
+    const fields = asFields(one);
     return fields === undefined ? [] : [fields];
   });
 }
 
 /** Reads an integer, which the gateway encodes as a string and omits if it is 0. */
-export function numberOf(value: unknown): number {
+export function asNumber(value: unknown): number {
   return Number(value ?? 0);
 }
 

@@ -10,18 +10,23 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { debianVersions } from '../install/versions.ts';
-import { callOf } from '../../raft/client/calls.ts';
+import { toStoreCall } from '../../raft/client/calls.ts';
 import { readMetric } from '../http/metrics.ts';
-import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';
+import {
+  type EtcdCredentials,
+  anonymousCredentials,
+  readCredentials,
+  explainAccessError,
+} from './access.ts';
 import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
-import { Gateway, type GatewayFailure, type GatewayResult, numberOf, toBase64 } from './gateway.ts';
+import { Gateway, type GatewayFailure, type GatewayResult, asNumber, toBase64 } from './gateway.ts';
 import { etcdNode, requireEtcd } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
 import { headerOf, MemberNames } from './members.ts';
-import { FUNCTIONS_KNOWN, MODELS_KNOWN, requestOf } from './requests.ts';
-import { parseTunables, resolveSettings } from './settings.ts';
-import { STANDS_BY } from './standing-by.ts';
+import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
+import { parseSettings, resolveSettings } from './settings.ts';
+import { STANDBY_FIELD } from './standby.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -49,11 +54,11 @@ export function makeEtcdTarget(): EtcdTarget {
   const names = new MemberNames();
   const nodes = new LaunchedNodes();
   const admitted = new Set<string>();
-  let access = openAccess();
+  let access = anonymousCredentials();
   return {
     name: 'etcd',
     readModes: ['linearizable', 'serializable'],
-    functions: FUNCTIONS_KNOWN,
+    functions: SUPPORTED_FUNCTIONS,
     hasLeader: true,
     fatalPatterns: FATAL_PATTERNS,
     // The read mode also applies to read-only transactions, but not to lock operations.
@@ -68,22 +73,22 @@ export function makeEtcdTarget(): EtcdTarget {
       whyNoDowngrade: 'an etcd 3.4.23 member refuses to start in a cluster whose version is 3.5',
     },
     container: {
-      image: (settings) => `etcd:${parseTunables(settings).containerVersion}`,
+      image: (settings) => `etcd:${parseSettings(settings).containerVersion}`,
       launch: (request) => etcdNode(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
     resolveSettings(settings) {
       // Store the credentials now, because clients and probes do not receive settings.
-      access = readAccess(parseTunables(settings));
+      access = readCredentials(parseSettings(settings));
       return resolveSettings(settings);
     },
     // A follower's randomized timeout is at most twice the configured value.
-    electionTimeoutNsMax: (settings) => 2 * parseTunables(settings).electionTimeoutNs,
+    electionTimeoutNsMax: (settings) => 2 * parseSettings(settings).electionTimeoutNs,
     probe: (url, timeoutNs) => probe(url, timeoutNs, { names, nodes, access, admitted }),
     admin: etcdAdmin(names, nodes),
     connect: (url, options) => connectTo(url, options, { names, access }),
     requests: {
       // A prepared request cannot carry a login or a client certificate.
-      requestOf: (invocation, options) =>
+      buildRequest: (invocation, options) =>
         access.user === undefined && access.tls === undefined
           ? toHttpRequest(invocation, options)
           : undefined,
@@ -98,9 +103,10 @@ function toHttpRequest(
   invocation: Invocation,
   { readMode, model }: { readonly readMode: string; readonly model: string },
 ): HttpRequest | undefined {
-  const call = callOf(model, invocation);
+  const call = toStoreCall(model, invocation);
   const isSerializable = readMode === 'serializable';
-  const request = call === undefined ? undefined : requestOf(model, call, { isSerializable });
+  const request =
+    call === undefined ? undefined : toGatewayRequest(model, call, { isSerializable });
   if (request === undefined || request.leaseSeconds !== undefined) return undefined;
   return { method: 'POST', path: request.path, body: JSON.stringify(request.body()) };
 }
@@ -121,10 +127,10 @@ const GONG_KEY_RANGE = {
 };
 
 function promises(readMode: string): ConsistencyPromise {
-  if (readMode !== 'serializable') return { consistency: 'linearizable', models: MODELS_KNOWN };
+  if (readMode !== 'serializable') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
   return {
     consistency: 'weaker',
-    models: MODELS_KNOWN,
+    models: SUPPORTED_MODELS,
     allows: ['stale-read'],
     note: 'a member serves reads from its local state, without contacting the others',
   };
@@ -133,7 +139,7 @@ function promises(readMode: string): ConsistencyPromise {
 interface ProbeContext {
   readonly names: MemberNames;
   readonly nodes: LaunchedNodes;
-  readonly access: Access;
+  readonly access: EtcdCredentials;
   /** The URLs of nodes that have accepted Gong's credentials. */
   readonly admitted: Set<string>;
 }
@@ -150,25 +156,26 @@ async function probe(
   { names, nodes, access, admitted }: ProbeContext,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   await using gateway = new Gateway(url, access);
-  const mustCheckAccess = !nodes.areSome && !admitted.has(url);
+  const mustCheckAccess = !nodes.hasNodes && !admitted.has(url);
   const requireAccess = (result: GatewayResult): void => {
-    const refusal = result.type === 'answer' ? undefined : whyShutOut(url, result.error, access);
+    const refusal =
+      result.type === 'answer' ? undefined : explainAccessError(url, result.error, access);
     if (mustCheckAccess && refusal !== undefined) throw refusal;
   };
-  const result = await gateway.ask('/v3/maintenance/status', {}, timeoutNs);
+  const result = await gateway.send('/v3/maintenance/status', {}, timeoutNs);
   requireAccess(result);
   if (result.type !== 'answer')
     return mustCheckAccess ? { failure: explainNoResponse(url, result) } : undefined;
   if (mustCheckAccess) {
     // Many releases report their status without authentication, so also try reading keys.
-    const read = await gateway.ask('/v3/kv/range', GONG_KEY_RANGE, timeoutNs);
+    const read = await gateway.send('/v3/kv/range', GONG_KEY_RANGE, timeoutNs);
     requireAccess(read);
     if (read.type === 'answer') admitted.add(url);
   }
-  const { answer: response } = result;
-  const { [STANDS_BY]: name } = response;
+  const { response: response } = result;
+  const { [STANDBY_FIELD]: name } = response;
   if (typeof name === 'string') {
-    nodes.standsBy(name, url);
+    nodes.recordStandby(name, url);
     return { id: name, role: 'follower', term: 0 };
   }
   const { member_id: id } = headerOf(response);
@@ -176,15 +183,15 @@ async function probe(
   if (typeof id !== 'string') return undefined;
   const isKnown = (member: unknown): boolean => names.nameOf(member) !== undefined;
   if (!isKnown(id) || (leader !== undefined && !isKnown(leader))) {
-    await names.learn(gateway, timeoutNs);
+    await names.load(gateway, timeoutNs);
   }
   return {
     id: names.nameOf(id),
     role: leader === id ? 'leader' : 'follower',
-    term: numberOf(raftTerm),
+    term: asNumber(raftTerm),
     leader: names.nameOf(leader),
-    commitIndex: numberOf(raftIndex),
-    lastApplied: numberOf(raftAppliedIndex),
+    commitIndex: asNumber(raftIndex),
+    lastApplied: asNumber(raftAppliedIndex),
     version: typeof version === 'string' ? version : undefined,
   };
 }

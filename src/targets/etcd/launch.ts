@@ -2,13 +2,13 @@ import path from 'node:path';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { programOf } from '../install/catalog.ts';
+import { findInCatalog } from '../install/catalog.ts';
 import { findProgram } from '../install/find.ts';
 import type { LaunchedNodes } from './launched-nodes.ts';
-import { ACCESS_SETTINGS, parseTunables } from './settings.ts';
-import type { KeptNode } from './standing-by.ts';
+import { ACCESS_SETTINGS, parseSettings } from './settings.ts';
+import type { EtcdLaunch } from './standby.ts';
 
-export interface EtcdNodeParts {
+export interface EtcdNodeOptions {
   /** The registry in which the node's peer URL is recorded. */
   readonly nodes: LaunchedNodes;
   /** The command that runs `wrapper.ts`. */
@@ -20,9 +20,9 @@ export interface EtcdNodeParts {
  *
  * @throws UserError for invalid settings
  */
-export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodeParts): LaunchSpec {
+export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodeOptions): LaunchSpec {
   const { node, clusterId, dataDir, host, clientPort, peerPort, peers, initial, common } = request;
-  const config = parseTunables(request.settings);
+  const config = parseSettings(request.settings);
   rejectCredentialSettings(request.settings);
   const urlOf = (peer: { readonly id: string; readonly host: string; readonly port: number }) =>
     // With advertised hosts any port works, as long as all nodes use the same one.
@@ -31,7 +31,7 @@ export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodePar
       : `http://${common.hosts[peer.id]}:${PEER_PORT}`;
   const own = { id: node, host, port: peerPort };
   const urls = new Map([own, ...peers].map((peer) => [peer.id, urlOf(peer)]));
-  nodes.launched(node, urlOf(own));
+  nodes.recordLaunch(node, urlOf(own));
   const flags = toFlags({
     name: node,
     'data-dir': dataDir,
@@ -54,7 +54,7 @@ export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodePar
     const founding = toFlags({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
     return { command: 'etcd', args: [...flags, ...founding], env };
   }
-  const launch: KeptNode = {
+  const launch: EtcdLaunch = {
     name: node,
     dataDir,
     host,
@@ -99,7 +99,7 @@ function proxyEnvironment(proxy: string): Readonly<Record<string, string>> {
  * @throws UserError GONG-E225 when etcd is not installed
  */
 export function requireEtcd(version?: string): Readonly<Record<string, string>> {
-  const program = programOf('etcd', version);
+  const program = findInCatalog('etcd', version);
   const found = program === undefined ? undefined : findProgram(program);
   if (found?.isFetched === true) {
     const folders = [path.dirname(found.file), process.env['PATH'] ?? ''];

@@ -4,11 +4,11 @@ export class LaunchedNodes {
   readonly #standbyUrls = new Map<string, string>();
 
   /** @param peerUrl - the advertised URL, by which etcd identifies a member that has not started */
-  launched(name: string, peerUrl: string): void {
+  recordLaunch(name: string, peerUrl: string): void {
     this.#peerUrls.set(name, peerUrl);
   }
 
-  get areSome(): boolean {
+  get hasNodes(): boolean {
     return this.#peerUrls.size > 0;
   }
 
@@ -16,17 +16,17 @@ export class LaunchedNodes {
     return this.#peerUrls.get(name);
   }
 
-  nameAt(peerUrl: unknown): string | undefined {
+  nameByPeerUrl(peerUrl: unknown): string | undefined {
     return [...this.#peerUrls].find(([, known]) => known === peerUrl)?.[0];
   }
 
   /** Records the client URL at which a node was seen in standby. */
-  standsBy(name: string, url: string): void {
+  recordStandby(name: string, url: string): void {
     this.#standbyUrls.set(name, url);
   }
 
   /** Returns undefined if the node has never been seen in standby. */
-  urlOf(name: string): string | undefined {
+  standbyUrlOf(name: string): string | undefined {
     return this.#standbyUrls.get(name);
   }
 }

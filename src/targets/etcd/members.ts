@@ -1,4 +1,4 @@
-import { type Fields, fieldsOf, type Gateway, recordsOf } from './gateway.ts';
+import { type JsonFields, asFields, type Gateway, asRecords } from './gateway.ts';
 
 /** Maps etcd's numeric member ids to the node names that histories use. */
 export class MemberNames {
@@ -15,10 +15,10 @@ export class MemberNames {
   }
 
   /** Loads the member list from one node. A stale list is fine, because names never change. */
-  async learn(gateway: Gateway, timeoutNs: number): Promise<void> {
-    const result = await gateway.ask('/v3/cluster/member/list', {}, timeoutNs);
+  async load(gateway: Gateway, timeoutNs: number): Promise<void> {
+    const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
     if (result.type !== 'answer') return;
-    for (const { ID: id, name } of recordsOf(result.answer['members'])) {
+    for (const { ID: id, name } of asRecords(result.response['members'])) {
       // A member that has not started yet has no name.
       if (typeof id !== 'string' || typeof name !== 'string') continue;
       // Reinsert the entry, so that current members come last.
@@ -28,6 +28,6 @@ export class MemberNames {
   }
 }
 
-export function headerOf(response: Fields): Fields {
-  return fieldsOf(response['header']) ?? {};
+export function headerOf(response: JsonFields): JsonFields {
+  return asFields(response['header']) ?? {};
 }

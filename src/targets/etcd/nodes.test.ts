@@ -10,7 +10,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../dev/testing/present.ts';
-import { type Fields, Gateway, toBase64 } from './gateway.ts';
+import { type JsonFields, Gateway, toBase64 } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
 import { headerOf } from './members.ts';
 
@@ -220,11 +220,11 @@ describe.runIf(await present('etcd'))('a local etcd cluster of three members', (
     expect(await invokeOk('append-list', 'watch', 'nothing')).toEqual([]);
   });
 
-  async function post(path: string, body: object): Promise<Fields> {
+  async function post(path: string, body: object): Promise<JsonFields> {
     await using gateway = new Gateway(cluster.url(n2));
-    const result = await gateway.ask(path, body, 20 * SECOND);
+    const result = await gateway.send(path, body, 20 * SECOND);
     if (result.type !== 'answer') throw new Error(result.error);
-    return result.answer;
+    return result.response;
   }
 
   test('a partitioned member serves only serializable reads', async () => {

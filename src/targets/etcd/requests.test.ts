@@ -1,13 +1,18 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
-import { callOf, completionOf } from '../../raft/client/calls.ts';
+import { toStoreCall, responseToCompletion } from '../../raft/client/calls.ts';
 import { defined } from '../../lib/assert.ts';
-import type { Fields } from './gateway.ts';
-import { FUNCTIONS_KNOWN, type GatewayRequest, MODELS_KNOWN, requestOf } from './requests.ts';
+import type { JsonFields } from './gateway.ts';
+import {
+  SUPPORTED_FUNCTIONS,
+  type GatewayRequest,
+  SUPPORTED_MODELS,
+  toGatewayRequest,
+} from './requests.ts';
 
 function requestFor(model: string, f: string, value: Json = null): GatewayRequest {
-  const call = defined(callOf(model, { f, key: 'k', value }), `${model} supports ${f}`);
-  return defined(requestOf(model, call, { isSerializable: false }), `etcd supports ${f}`);
+  const call = defined(toStoreCall(model, { f, key: 'k', value }), `${model} supports ${f}`);
+  return defined(toGatewayRequest(model, call, { isSerializable: false }), `etcd supports ${f}`);
 }
 
 /** Decodes the base64 keys and values in a request body. */
@@ -28,12 +33,12 @@ function describeRequest(model: string, f: string, value: Json = null): unknown 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /** Returns the value that the history records for an etcd response. */
-function recordedValue(model: string, f: string, value: Json, response: Fields): unknown {
+function recordedValue(model: string, f: string, value: Json, response: JsonFields): unknown {
   const parsed = defined(
     requestFor(model, f, value).parseResponse(response),
     'the response can be parsed',
   );
-  const { value: found, applied } = completionOf(
+  const { value: found, applied } = responseToCompletion(
     model,
     { f, key: 'k', value },
     { ...parsed, served: {} },
@@ -73,10 +78,13 @@ test('fields that etcd omits from a response are read as absent, false or 0', ()
 
 test('serializable reads set the serializable flag, also within transactions', () => {
   const options = { isSerializable: true };
-  const read = defined(callOf('register', { f: 'read', key: 'k', value: null }), 'known');
-  const txn = defined(callOf('txn-kv', { f: 'txn', key: 'k', value: [['read', 'a', null]] }), '');
-  expect(requestOf('register', read, options)?.body()).toMatchObject({ serializable: true });
-  expect(requestOf('txn-kv', txn, options)?.body()).toMatchObject({
+  const read = defined(toStoreCall('register', { f: 'read', key: 'k', value: null }), 'known');
+  const txn = defined(
+    toStoreCall('txn-kv', { f: 'txn', key: 'k', value: [['read', 'a', null]] }),
+    '',
+  );
+  expect(toGatewayRequest('register', read, options)?.body()).toMatchObject({ serializable: true });
+  expect(toGatewayRequest('txn-kv', txn, options)?.body()).toMatchObject({
     success: [{ request_range: { serializable: true } }],
   });
 });
@@ -172,10 +180,10 @@ test('a transaction compares, reads and writes in one request', () => {
 
 test('the etcd target does not support operations that need several requests', () => {
   for (const f of ['enqueue', 'dequeue']) {
-    const call = defined(callOf('queue', { f, key: 'k', value: 1 }), 'known');
-    expect(requestOf('queue', call, { isSerializable: false })).toBeUndefined();
-    expect(FUNCTIONS_KNOWN).not.toContain(f);
+    const call = defined(toStoreCall('queue', { f, key: 'k', value: 1 }), 'known');
+    expect(toGatewayRequest('queue', call, { isSerializable: false })).toBeUndefined();
+    expect(SUPPORTED_FUNCTIONS).not.toContain(f);
   }
-  expect(MODELS_KNOWN).not.toContain('queue');
-  expect(MODELS_KNOWN).not.toContain('kv');
+  expect(SUPPORTED_MODELS).not.toContain('queue');
+  expect(SUPPORTED_MODELS).not.toContain('kv');
 });

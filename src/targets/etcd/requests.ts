@@ -1,7 +1,7 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Call, Told } from '../../raft/client/calls.ts';
+import type { Call, CallResponse } from '../../raft/client/calls.ts';
 import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
-import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from './gateway.ts';
+import { type JsonFields, asFields, fromBase64, asNumber, asRecords, toBase64 } from './gateway.ts';
 import { headerOf } from './members.ts';
 import { TRANSACTION_MODELS, transactionRequest } from './transactions.ts';
 
@@ -16,11 +16,11 @@ export interface GatewayRequest {
   /** @param lease - the id of the granted lease */
   readonly body: (lease?: string) => object;
   /** Returns undefined if nothing was applied, because the key's value is incompatible. */
-  readonly parseResponse: (response: Fields) => Told | undefined;
+  readonly parseResponse: (response: JsonFields) => CallResponse | undefined;
 }
 
 /** The models in which each operation is a single etcd request. */
-export const MODELS_KNOWN: readonly string[] = [
+export const SUPPORTED_MODELS: readonly string[] = [
   'register',
   'cas-register',
   'set',
@@ -33,7 +33,7 @@ export const MODELS_KNOWN: readonly string[] = [
   ...TRANSACTION_MODELS,
 ];
 
-export const FUNCTIONS_KNOWN: readonly string[] = [
+export const SUPPORTED_FUNCTIONS: readonly string[] = [
   'read',
   'write',
   'cas',
@@ -58,7 +58,7 @@ export const FUNCTIONS_KNOWN: readonly string[] = [
  * key. A set or list is a key range with one key per element, and a counter is its key's version. A
  * read-modify-write loop would need several requests per operation.
  */
-export function requestOf(
+export function toGatewayRequest(
   model: string,
   call: Call,
   options: { readonly isSerializable: boolean },
@@ -69,9 +69,9 @@ export function requestOf(
   if (model === 'set' || model === 'append-list') {
     return {
       path: '/v3/kv/range',
-      body: () => ({ ...under(key), ...SORT_BY_CREATION, ...serializable }),
+      body: () => ({ ...prefixRange(key), ...SORT_BY_CREATION, ...serializable }),
       parseResponse: ({ kvs }) => {
-        const elements = recordsOf(kvs).map(({ value }) => fromBase64(value));
+        const elements = asRecords(kvs).map(({ value }) => fromBase64(value));
         const value = model === 'set' ? elements : elements.length === 0 ? null : elements.join('');
         return { value, applied: true };
       },
@@ -81,7 +81,7 @@ export function requestOf(
     path: '/v3/kv/range',
     body: () => ({ key: toBase64(key), ...serializable }),
     parseResponse: ({ kvs }) => {
-      const [found] = recordsOf(kvs);
+      const [found] = asRecords(kvs);
       if (model === 'counter') return { value: String(counterValue(found)), applied: true };
       return { value: valueOf(found), applied: true };
     },
@@ -89,7 +89,7 @@ export function requestOf(
 }
 
 /** Returns the key range with the prefix `name/`. */
-export function under(name: string): object {
+export function prefixRange(name: string): object {
   // '0' is the character after '/'.
   return { key: toBase64(`${name}/`), range_end: toBase64(`${name}0`) };
 }
@@ -133,8 +133,8 @@ function commandRequest(
           requests,
         ),
         parseResponse: ({ succeeded, responses }) => ({
-          value: recordsOf(responses).map(({ response_range: range }) =>
-            valueOf(recordsOf(fieldsOf(range)?.['kvs'])[0]),
+          value: asRecords(responses).map(({ response_range: range }) =>
+            valueOf(asRecords(asFields(range)?.['kvs'])[0]),
           ),
           applied: succeeded === true,
         }),
@@ -146,7 +146,7 @@ function commandRequest(
         // The fencing token is the revision that created the key, which always increases.
         parseResponse: (response) =>
           response['succeeded'] === true
-            ? { value: numberOf(headerOf(response)['revision']), applied: true }
+            ? { value: asNumber(headerOf(response)['revision']), applied: true }
             : { value: null, applied: false },
       };
     case 'renew': {
@@ -246,19 +246,19 @@ function increment(key: string, by: number): GatewayRequest {
       failure: [{ request_txn: first }],
     }),
     parseResponse({ succeeded, responses }) {
-      const inner = fieldsOf(recordsOf(responses)[0]?.['response_txn']);
+      const inner = asFields(asRecords(responses)[0]?.['response_txn']);
       const done = succeeded === true ? responses : inner?.['responses'];
-      const range = fieldsOf(recordsOf(done)[1]?.['response_range']);
-      const [found] = recordsOf(range?.['kvs']);
+      const range = asFields(asRecords(done)[1]?.['response_range']);
+      const [found] = asRecords(range?.['kvs']);
       return found === undefined ? undefined : { value: counterValue(found), applied: true };
     },
   };
 }
 
-function counterValue(found: Fields | undefined): number {
-  return found === undefined ? 0 : Number(fromBase64(found['value'])) * numberOf(found['version']);
+function counterValue(found: JsonFields | undefined): number {
+  return found === undefined ? 0 : Number(fromBase64(found['value'])) * asNumber(found['version']);
 }
 
-function valueOf(found: Fields | undefined): string | null {
+function valueOf(found: JsonFields | undefined): string | null {
   return found === undefined ? null : fromBase64(found['value']);
 }

@@ -11,7 +11,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { defineSettings, type RawSettings } from '../define-settings.ts';
 
 /** The parsed `--set` values of the etcd target. */
-export interface EtcdTunables {
+export interface EtcdSettings {
   readonly heartbeatIntervalNs: number;
   readonly electionTimeoutNs: number;
   readonly snapshotCount: number;
@@ -77,12 +77,12 @@ const DEFINITIONS = {
   ...ACCESS,
 };
 
-const parser = defineSettings<EtcdTunables>('etcd', 'GONG-E227', DEFINITIONS, {
+const parser = defineSettings<EtcdSettings>('etcd', 'GONG-E227', DEFINITIONS, {
   unknownCode: 'GONG-E226',
 });
 
 /** @throws UserError (`usage`): GONG-E226 for an unknown name, GONG-E227 for invalid values */
-export function parseTunables(settings: RawSettings): EtcdTunables {
+export function parseSettings(settings: RawSettings): EtcdSettings {
   rejectPasswords(settings);
   const parsed = parser.parse(settings);
   const { heartbeatIntervalNs, electionTimeoutNs } = parsed;
@@ -105,7 +105,7 @@ export function parseTunables(settings: RawSettings): EtcdTunables {
 }
 
 export function resolveSettings(settings: RawSettings): RawSettings {
-  parseTunables(settings);
+  parseSettings(settings);
   return parser.resolve(settings);
 }
 

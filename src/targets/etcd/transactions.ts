@@ -1,5 +1,5 @@
 import type { Call } from '../../raft/client/calls.ts';
-import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from './gateway.ts';
+import { type JsonFields, asFields, fromBase64, asNumber, asRecords, toBase64 } from './gateway.ts';
 import type { GatewayRequest } from './requests.ts';
 
 type Operation = Extract<
@@ -39,7 +39,7 @@ export function transactionRequest(
     path: '/v3/kv/txn',
     body: () => ({ success }),
     parseResponse: ({ responses }) => ({
-      value: recordsOf(responses).map((response) => {
+      value: asRecords(responses).map((response) => {
         const values = valuesInOrder(response);
         return model === 'list-append' ? values.join('') : (values.at(-1) ?? null);
       }),
@@ -49,8 +49,8 @@ export function transactionRequest(
 }
 
 /** etcd returns keys sorted by name, and this stable sort keeps that order within a revision. */
-function valuesInOrder({ response_range: range }: Fields): readonly string[] {
-  return recordsOf(fieldsOf(range)?.['kvs'])
-    .toSorted((a, b) => numberOf(a['mod_revision']) - numberOf(b['mod_revision']))
+function valuesInOrder({ response_range: range }: JsonFields): readonly string[] {
+  return asRecords(asFields(range)?.['kvs'])
+    .toSorted((a, b) => asNumber(a['mod_revision']) - asNumber(b['mod_revision']))
     .map(({ value }) => fromBase64(value));
 }

@@ -1,13 +1,13 @@
 import type { Connection } from '../http/connection.ts';
 import { tryParseJson } from '../responses.ts';
-import { type Fields, fieldsOf } from './gateway.ts';
+import { type JsonFields, asFields } from './gateway.ts';
 
 export interface WatchStream {
   /** etcd's `create_request`. */
   readonly request: object;
   readonly headers: Readonly<Record<string, string>>;
   /** Called for each message, including a cancellation. A message never splits a revision. */
-  readonly onResult: (result: Fields) => void;
+  readonly onResult: (result: JsonFields) => void;
   /** May be called more than once. The caller must close the connection. */
   readonly onEnd: (reason: string) => void;
 }
@@ -24,7 +24,7 @@ export function streamWatch(
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines.filter((each) => each !== '')) {
-      const result = fieldsOf(fieldsOf(tryParseJson(line))?.['result']);
+      const result = asFields(asFields(tryParseJson(line))?.['result']);
       if (result === undefined) return onEnd(`the watch failed: ${line.slice(0, 200)}`);
       onResult(result);
       const { canceled, cancel_reason: reason } = result;

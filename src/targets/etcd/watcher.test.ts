@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { startRudeServer } from '../testing/rude-server.ts';
+import { startRawServer } from '../testing/raw-server.ts';
 import { Watcher } from './watcher.ts';
 
 const CREATED = { result: { created: true } };
@@ -18,7 +18,7 @@ function put(...revisions: readonly number[]): object {
  */
 async function startFakeWatchServer(...messages: readonly object[][]) {
   const startRevisions: unknown[] = [];
-  const server = await startRudeServer((socket) => {
+  const server = await startRawServer((socket) => {
     socket.on('data', (chunk: Buffer) => {
       const request = JSON.parse(chunk.toString().split('\r\n\r\n')[1] ?? '');
       const text = (messages[startRevisions.length] ?? [])

@@ -1,6 +1,6 @@
 import { Connection } from '../http/connection.ts';
-import { type Access, headersOf, openAccess } from './access.ts';
-import { type Fields, fieldsOf, fromBase64, Gateway, numberOf, recordsOf } from './gateway.ts';
+import { type EtcdCredentials, authHeaders, anonymousCredentials } from './access.ts';
+import { type JsonFields, asFields, fromBase64, Gateway, asNumber, asRecords } from './gateway.ts';
 import { streamWatch } from './watch-stream.ts';
 
 export interface PutEvent {
@@ -18,7 +18,7 @@ export interface PutEvent {
  */
 export class Watcher implements AsyncDisposable {
   readonly #url: string;
-  readonly #access: Access;
+  readonly #access: EtcdCredentials;
   /** The key range, in the request's format. */
   readonly #range: object;
   readonly #events: PutEvent[] = [];
@@ -29,7 +29,7 @@ export class Watcher implements AsyncDisposable {
   /** Called after each message, and with a reason when the connection ends. */
   #listener: ((ended?: string) => void) | undefined;
 
-  constructor(url: string, range: object, access: Access = openAccess()) {
+  constructor(url: string, range: object, access: EtcdCredentials = anonymousCredentials()) {
     this.#url = url;
     this.#access = access;
     this.#range = range;
@@ -71,11 +71,11 @@ export class Watcher implements AsyncDisposable {
     const revisions = { min_mod_revision: this.#lastRevision + 1, max_mod_revision: to };
     const body = { ...this.#range, ...revisions, sort_order: 'ASCEND', sort_target: 'MOD' };
     await using gateway = new Gateway(this.#url, this.#access);
-    const found = await gateway.ask('/v3/kv/range', body, deadlineNs);
+    const found = await gateway.send('/v3/kv/range', body, deadlineNs);
     if (found.type !== 'answer') {
       return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;
     }
-    for (const pair of recordsOf(found.answer['kvs'])) this.#record(pair);
+    for (const pair of asRecords(found.response['kvs'])) this.#record(pair);
     this.#lastRevision = to;
     return undefined;
   }
@@ -112,24 +112,24 @@ export class Watcher implements AsyncDisposable {
     };
     streamWatch(connection, {
       request,
-      headers: headersOf(this.#access, this.#url),
+      headers: authHeaders(this.#access, this.#url),
       onResult: (result) => this.#handleResult(result),
       onEnd: end,
     });
   }
 
-  #handleResult(result: Fields): void {
-    if (result['canceled'] === true) this.#firstRevision = numberOf(result['compact_revision']);
-    for (const event of recordsOf(result['events'])) {
+  #handleResult(result: JsonFields): void {
+    if (result['canceled'] === true) this.#firstRevision = asNumber(result['compact_revision']);
+    for (const event of asRecords(result['events'])) {
       // Proto3 omits the type of a put event, because its value is 0.
       if (event['type'] !== undefined && event['type'] !== 'PUT') continue;
-      this.#record(fieldsOf(event['kv']) ?? {});
+      this.#record(asFields(event['kv']) ?? {});
     }
     this.#listener?.();
   }
 
-  #record(pair: Fields): void {
-    const revision = numberOf(pair['mod_revision']);
+  #record(pair: JsonFields): void {
+    const revision = asNumber(pair['mod_revision']);
     this.#events.push({ revision, value: fromBase64(pair['value']) });
     this.#lastRevision = Math.max(this.#lastRevision, revision);
   }

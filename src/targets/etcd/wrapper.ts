@@ -9,10 +9,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { type KeptNode, standBy } from './standing-by.ts';
+import { type EtcdLaunch, waitForInvitation } from './standby.ts';
 
 // Gong generated this argument, so it needs no validation.
-const node = JSON.parse(process.argv[2] ?? '') as KeptNode;
+const node = JSON.parse(process.argv[2] ?? '') as EtcdLaunch;
 const memberDir = path.join(node.dataDir, 'member');
 /** The data of a former membership. Its presence keeps the node from bootstrapping again. */
 const formerMemberDir = path.join(node.dataDir, 'left');
@@ -42,7 +42,7 @@ interface StartOptions {
 async function waitForStartOptions(): Promise<StartOptions> {
   if (hasJoined()) return { flags: [], isInvited: false };
   const isFounder = node.founders !== null && !existsSync(formerMemberDir);
-  const members = isFounder ? node.founders : (await standBy(node)).members;
+  const members = isFounder ? node.founders : (await waitForInvitation(node)).members;
   const state = isFounder ? 'new' : 'existing';
   const flags = [`--initial-cluster=${members}`, `--initial-cluster-state=${state}`];
   return { flags, isInvited: !isFounder };

@@ -164,7 +164,7 @@ function isOfKind(value: unknown, kind: MemberType): boolean {
 }
 
 /** Returns undefined unless the value is a valid consistency guarantee. */
-export function asPromise(value: unknown): ConsistencyPromise | undefined {
+export function asConsistencyPromise(value: unknown): ConsistencyPromise | undefined {
   if (!isRecord(value)) return undefined;
   const { consistency, note, models } = value;
   if (models !== undefined && !isOfKind(models, 'list of strings')) return undefined;
@@ -206,6 +206,6 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function isTexts(value: unknown): value is Readonly<Record<string, string>> {
+export function isStringRecord(value: unknown): value is Readonly<Record<string, string>> {
   return isRecord(value) && Object.values(value).every((one) => typeof one === 'string');
 }

@@ -2,9 +2,9 @@
 const TEXT_MAX = 300;
 
 /** Formats any thrown value as one line of bounded length. Never throws. */
-export function errorText(error: unknown): string {
+export function formatError(error: unknown): string {
   try {
-    return oneLine(error instanceof Error ? formatWithName(error) : shown(error));
+    return firstLine(error instanceof Error ? formatWithName(error) : formatValue(error));
   } catch {
     // A getter of the error threw.
     return '(unprintable error)';
@@ -12,13 +12,13 @@ export function errorText(error: unknown): string {
 }
 
 /** Returns the first non-empty line, truncated to `TEXT_MAX`. */
-export function oneLine(text: string): string {
+export function firstLine(text: string): string {
   const [line = ''] = text.trimStart().split('\n', 1);
   return line.length > TEXT_MAX ? `${line.slice(0, TEXT_MAX)}…` : line;
 }
 
 /** Formats any value for a message. Never throws. */
-export function shown(value: unknown): string {
+export function formatValue(value: unknown): string {
   if (typeof value === 'string') return value;
   let text: string | undefined;
   try {
@@ -45,11 +45,11 @@ function formatWithName(error: Error): string {
 /** User code may set an error's `message` to any value. */
 function messageOf(error: Error): string {
   const { message }: { readonly message: unknown } = error;
-  if (typeof message !== 'string') return shown(message);
+  if (typeof message !== 'string') return formatValue(message);
   if (message !== '') return message;
   // When all addresses of a host fail, Node throws an AggregateError with an empty message.
   if (error instanceof AggregateError && error.errors.length > 0) {
-    return error.errors.map((one) => errorText(one)).join(', ');
+    return error.errors.map((one) => formatError(one)).join(', ');
   }
   return error.name;
 }

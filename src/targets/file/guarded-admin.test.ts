@@ -4,13 +4,13 @@ import type { TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { asDefinition } from './definition.ts';
-import { guardedAdmin } from './guarded-admin.ts';
+import { guardAdmin } from './guarded-admin.ts';
 import { UserCode } from './user-code.ts';
 
 const LIMIT_NS = 20 * MILLISECOND;
 const VOTERS = [nodeId('n1')];
 
-const guarded = (admin: object): TargetAdmin => guardedAdmin(admin, new UserCode('./mine.ts'));
+const guarded = (admin: object): TargetAdmin => guardAdmin(admin, new UserCode('./mine.ts'));
 
 const changed = (response: () => unknown) =>
   guarded({ changeMembers: response }).changeMembers?.('', VOTERS, LIMIT_NS);

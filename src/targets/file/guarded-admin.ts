@@ -4,14 +4,14 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { parseMembers } from '../responses.ts';
 import { isRecord } from './definition.ts';
-import { errorText, oneLine, shown } from './error-text.ts';
+import { formatError, firstLine, formatValue } from './error-text.ts';
 import type { UserCode } from './user-code.ts';
 
 /** How far an admin request may overrun its timeout before it is abandoned. */
 const GRACE_MS = 250;
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
-export function guardedAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
+export function guardAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
     code.within(timeoutNs / MILLISECOND + GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {
@@ -32,7 +32,7 @@ async function toOutcome(request: () => Promise<unknown>): Promise<AdminOutcome>
     returned = await request();
   } catch (error) {
     const isUnsent = error instanceof Error && error.name === NeverSentError.name;
-    return { type: isUnsent ? 'refused' : 'unknown', error: errorText(error) };
+    return { type: isUnsent ? 'refused' : 'unknown', error: formatError(error) };
   }
   const { type, error } = isRecord(returned) ? returned : {};
   if (type === 'done') return { type };
@@ -41,7 +41,7 @@ async function toOutcome(request: () => Promise<unknown>): Promise<AdminOutcome>
   }
   return {
     type: 'unknown',
-    error: `the target's admin function returned ${oneLine(shown(returned))}`,
+    error: `the target's admin function returned ${firstLine(formatValue(returned))}`,
   };
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { Answer, ClientDefinition, TargetDefinition } from '../../contracts/target.ts';
 import { NeverSentError } from '../http/http-client.ts';
-import { guardedTarget } from './guarded-target.ts';
+import { guardTarget } from './guarded-target.ts';
 import { UserCode } from './user-code.ts';
 import { withKeyPrefix } from '../key-prefix.ts';
 
@@ -20,7 +20,7 @@ function targetWith(overrides: Partial<TargetDefinition>) {
     connect: () => ({ invoke: async () => ({ type: 'ok', value: null }) }),
     ...overrides,
   };
-  return { code, target: guardedTarget(definition, { code, name: 'mine' }) };
+  return { code, target: guardTarget(definition, { code, name: 'mine' }) };
 }
 
 function clientWith(invoke: (invocation: Invocation) => unknown, close?: () => Promise<void>) {
@@ -225,7 +225,7 @@ test('a probe that throws, hangs or returns an invalid status is reported as a p
 
 test('an uncaught error in a target file is reported by the next probe and the next operation', async () => {
   const { code, target } = targetWith({});
-  code.noteEscaped(new Error('ECONNRESET'));
+  code.recordUncaught(new Error('ECONNRESET'));
   const expectedError = { code: 'GONG-E146', message: expect.stringContaining('ECONNRESET') };
   await expect(target.probe('x:', SECOND)).rejects.toMatchObject(expectedError);
   const client = target.connect('x:', {

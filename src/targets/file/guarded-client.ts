@@ -5,10 +5,10 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseServed } from '../responses.ts';
 import { isRecord } from './definition.ts';
-import { errorText, oneLine, shown } from './error-text.ts';
-import { Overdue, type UserCode } from './user-code.ts';
+import { formatError, firstLine, formatValue } from './error-text.ts';
+import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
 import { readValue, sameJson, type WrittenTypes } from './values.ts';
-import { hasKeysInParts } from '../key-prefix.ts';
+import { isMultiKeyTransaction } from '../key-prefix.ts';
 
 type Json = Invocation['value'];
 
@@ -47,7 +47,7 @@ export class GuardedClient implements Client {
    *   result, GONG-E146 after an uncaught error in the target file
    */
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
-    this.#code.throwEscaped();
+    this.#code.throwUncaught();
     const endMs = performance.now() + deadlineNs / MILLISECOND;
     if (this.#client === undefined) {
       const refused = await this.#open(endMs);
@@ -59,7 +59,7 @@ export class GuardedClient implements Client {
       return { type: 'fail', error: 'timed out while connecting' };
     const hasTurned = eventLoopTurn();
     let response: unknown;
-    this.#written.note(invocation.value);
+    this.#written.record(invocation.value);
     try {
       response = await this.#code.within(leftMs + GRACE_MS, () =>
         client.invoke(invocation, leftMs * MILLISECOND),
@@ -68,12 +68,12 @@ export class GuardedClient implements Client {
       await this[Symbol.asyncDispose]();
       // Compare by name, because the target file may have its own copy of the class.
       if (error instanceof Error && error.name === 'NeverSentError') {
-        return { type: 'fail', error: errorText(error) };
+        return { type: 'fail', error: formatError(error) };
       }
-      if (error instanceof Overdue) {
+      if (error instanceof UserCodeTimeoutError) {
         return { type: 'info', error: 'timed out: the client ignored its deadline' };
       }
-      return { type: 'info', error: errorText(error) };
+      return { type: 'info', error: formatError(error) };
     } finally {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
@@ -98,15 +98,15 @@ export class GuardedClient implements Client {
     try {
       opening = this.#code.run(this.#connect);
     } catch (error) {
-      throw this.#connectError(`threw: ${errorText(error)}`, error);
+      throw this.#connectError(`threw: ${formatError(error)}`, error);
     }
     let client: unknown;
     try {
       const limitMs = endMs - performance.now() + GRACE_MS;
       client = await this.#code.within(limitMs, () => opening);
     } catch (error) {
-      if (error instanceof Overdue) closeLater(this.#code, opening);
-      return { type: 'fail', error: `connection failed: ${errorText(error)}` };
+      if (error instanceof UserCodeTimeoutError) closeLater(this.#code, opening);
+      return { type: 'fail', error: `connection failed: ${formatError(error)}` };
     }
     if (!isClient(client)) throw this.#connectError('returned a value without an invoke function');
     this.#client = client;
@@ -119,17 +119,17 @@ export class GuardedClient implements Client {
     const served = parseServed(response);
     const { type, error } = response;
     if (type === 'fail' || type === 'info') {
-      return { type, error: errorText(error), ...served };
+      return { type, error: formatError(error), ...served };
     }
     if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
     const value = this.#value(invocation, response, bad);
     // The transaction's condition did not hold.
     if (invocation.f === 'txn' && response['applied'] === false) {
-      return hasKeysInParts(invocation)
+      return isMultiKeyTransaction(invocation)
         ? { type: 'fail', error: 'not applied', ...served }
         : { type, value, applied: false, ...served };
     }
-    const problem = hasKeysInParts(invocation)
+    const problem = isMultiKeyTransaction(invocation)
       ? findTxnProblem(this.#model, invocation.value, response['value'])
       : undefined;
     if (problem !== undefined) throw bad(problem);
@@ -153,7 +153,7 @@ export class GuardedClient implements Client {
     if (response['value'] === undefined && invoked !== null) return invoked;
     const value = readValue(response['value']);
     if (value === undefined) throw bad('must have a JSON value; use null for an absent key');
-    const unexpectedType = this.#written.stranger(value);
+    const unexpectedType = this.#written.findUnwrittenType(value);
     if (unexpectedType !== undefined) {
       throw bad(`has a ${unexpectedType} value, but no ${unexpectedType} was ever written`);
     }
@@ -178,7 +178,7 @@ export class GuardedClient implements Client {
       kind: 'usage',
       code: 'GONG-E145',
       what: `${this.#code.file}: the result of ${f}${invoked}${of} ${why}`,
-      why: `invoke returned ${oneLine(shown(response))}`,
+      why: `invoke returned ${firstLine(formatValue(response))}`,
       fix: 'convert the store\'s response in invoke; return { type: "info", error } for an unexpected one',
     });
   }

@@ -14,12 +14,17 @@ import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { roleNames } from '../roles.ts';
-import { asPromise, findWeaknessProblem, isRecord, isTexts } from './definition.ts';
-import { guardedAdmin } from './guarded-admin.ts';
-import { errorText, oneLine, shown } from './error-text.ts';
+import {
+  asConsistencyPromise,
+  findWeaknessProblem,
+  isRecord,
+  isStringRecord,
+} from './definition.ts';
+import { guardAdmin } from './guarded-admin.ts';
+import { formatError, firstLine, formatValue } from './error-text.ts';
 import { GuardedClient } from './guarded-client.ts';
-import { findPaths } from './launch-paths.ts';
-import { Overdue, type UserCode } from './user-code.ts';
+import { resolveLaunchPaths } from './launch-paths.ts';
+import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
 import { WrittenTypes } from './values.ts';
 
 type Settings = Readonly<Record<string, string>>;
@@ -30,14 +35,14 @@ const PROBE_GRACE_MS = 250;
 export const DEFAULT_READ_MODE = 'default';
 
 /** Wraps a target file's definition and enforces the contract that the harness relies on. */
-export function guardedTarget(
+export function guardTarget(
   definition: TargetDefinition,
   setup: { readonly code: UserCode; readonly name: string },
 ): Target {
   const { code } = setup;
   const written = new WrittenTypes();
   const hasLeader = definition.hasLeader ?? false;
-  const searchDirs = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
+  const searchDirs = { workingDir: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
   const { roles, answersAlone = false } = definition;
   /** The role of each launched node, by URL. */
@@ -59,7 +64,7 @@ export function guardedTarget(
     resolveSettings: (settings) => resolveSettings(definition, code, settings),
     ...(definition.launch !== undefined && {
       launch(request: LaunchRequest) {
-        const found = findPaths(launch(definition, code, withRoles(request)), searchDirs);
+        const found = resolveLaunchPaths(launch(definition, code, withRoles(request)), searchDirs);
         for (const one of found.missing) missing.add(one);
         return found.spec;
       },
@@ -74,7 +79,7 @@ export function guardedTarget(
       probe({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
       new GuardedClient(code, () => definition.connect(url, options), written, options.model),
-    ...(definition.admin === undefined ? {} : { admin: guardedAdmin(definition.admin, code) }),
+    ...(definition.admin === undefined ? {} : { admin: guardAdmin(definition.admin, code) }),
   };
 }
 
@@ -83,7 +88,7 @@ function callTarget<T>(code: UserCode, member: string, act: () => T): T {
   try {
     return code.run(act);
   } catch (error) {
-    throw targetError(code, `${member} threw: ${errorText(error)}`, error);
+    throw targetError(code, `${member} threw: ${formatError(error)}`, error);
   }
 }
 
@@ -103,7 +108,9 @@ function callPromises(
   code: UserCode,
   context: PromiseContext,
 ): ConsistencyPromise {
-  const promise = asPromise(callTarget(code, 'promises', () => definition.promises(context)));
+  const promise = asConsistencyPromise(
+    callTarget(code, 'promises', () => definition.promises(context)),
+  );
   if (promise === undefined) {
     throw targetError(
       code,
@@ -139,13 +146,13 @@ function resolveSettings(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E148',
-      what: `${code.file} rejected the settings: ${errorText(error)}`,
+      what: `${code.file} rejected the settings: ${formatError(error)}`,
       why: `the values from --set were: ${first === undefined ? 'none' : JSON.stringify(settings)}`,
       fix: 'correct --set, or resolveSettings in the target file',
       cause: error,
     });
   }
-  if (isTexts(resolved)) return resolved;
+  if (isStringRecord(resolved)) return resolved;
   throw targetError(code, 'resolveSettings must return an object of strings');
 }
 
@@ -159,7 +166,8 @@ function launch(definition: TargetDefinition, code: UserCode, request: LaunchReq
   if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
     throw targetError(code, 'launch must return args as an array of strings');
   }
-  if (!isTexts(env)) throw targetError(code, 'launch must return env as an object of strings');
+  if (!isStringRecord(env))
+    throw targetError(code, 'launch must return env as an object of strings');
   if (cwd !== undefined && typeof cwd !== 'string') {
     throw targetError(code, 'launch must return cwd as a string');
   }
@@ -186,15 +194,15 @@ async function probe(
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   const { definition, code, hasLeader, role } = setup;
-  code.throwEscaped();
+  code.throwUncaught();
   let status: unknown;
   try {
     status = await code.within(timeoutNs / MILLISECOND + PROBE_GRACE_MS, () =>
       definition.probe(url, timeoutNs, role),
     );
   } catch (error) {
-    if (error instanceof Overdue) return { failure: 'the probe timed out' };
-    return { failure: `the probe failed: ${errorText(error)}` };
+    if (error instanceof UserCodeTimeoutError) return { failure: 'the probe timed out' };
+    return { failure: `the probe failed: ${formatError(error)}` };
   }
   if (status === undefined) return undefined;
   if (!isRecord(status)) return { failure: 'the probe returned neither an object nor undefined' };
@@ -204,7 +212,7 @@ async function probe(
   if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
     return {
       failure:
-        `the probe returned ${oneLine(shown(status))}, but with hasLeader it must return a ` +
+        `the probe returned ${firstLine(formatValue(status))}, but with hasLeader it must return a ` +
         `role (${ROLES.join(', ')}) and a term (a number)`,
     };
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LaunchSpec } from '../../contracts/target.ts';
-import { findPaths } from './launch-paths.ts';
+import { resolveLaunchPaths } from './launch-paths.ts';
 
 let root: string;
 beforeAll(() => {
@@ -17,9 +17,9 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const find = (spec: Partial<LaunchSpec>) =>
-  findPaths(
+  resolveLaunchPaths(
     { command: 'node', args: [], env: {}, ...spec },
-    { here: path.join(root, 'here'), folder: path.join(root, 'folder') },
+    { workingDir: path.join(root, 'here'), folder: path.join(root, 'folder') },
   );
 
 test('path arguments are resolved in the working directory first, then next to the target file', () => {

@@ -4,14 +4,14 @@ import type { LaunchSpec } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 
 /** The directories in which a target file's relative paths are resolved, in this order. */
-export interface Places {
+export interface SearchDirectories {
   /** Gong's working directory. */
-  readonly here: string;
+  readonly workingDir: string;
   /** The directory of the target file. */
   readonly folder: string;
 }
 
-export interface FoundPaths {
+export interface ResolvedLaunch {
   readonly spec: LaunchSpec;
   /** A note for each path argument that does not exist. The node may create it itself. */
   readonly missing: readonly string[];
@@ -23,9 +23,13 @@ export interface FoundPaths {
  *
  * @throws UserError (`infrastructure`, GONG-E035) when the command or `cwd` is not found
  */
-export function findPaths(spec: LaunchSpec, searchDirs: Places): FoundPaths {
-  const { here, folder } = searchDirs;
-  const cwd = spec.cwd === undefined ? here : requireExistingPath('cwd', spec.cwd, searchDirs);
+export function resolveLaunchPaths(
+  spec: LaunchSpec,
+  searchDirs: SearchDirectories,
+): ResolvedLaunch {
+  const { workingDir, folder } = searchDirs;
+  const cwd =
+    spec.cwd === undefined ? workingDir : requireExistingPath('cwd', spec.cwd, searchDirs);
   const missing: string[] = [];
   const args = spec.args.map((text) => {
     if (!isRelativePath(text) || existsSync(path.resolve(cwd, text))) return text;
@@ -41,7 +45,7 @@ export function findPaths(spec: LaunchSpec, searchDirs: Places): FoundPaths {
   return { spec: { ...spec, command, args, ...(spec.cwd === undefined ? {} : { cwd }) }, missing };
 }
 
-function requireExistingPath(what: string, text: string, searchDirs: Places): string {
+function requireExistingPath(what: string, text: string, searchDirs: SearchDirectories): string {
   const found = findExistingPath(searchDirs, text);
   if (found !== undefined) return found;
   throw new UserError({
@@ -50,7 +54,7 @@ function requireExistingPath(what: string, text: string, searchDirs: Places): st
     what: `cannot start the nodes: ${text} does not exist`,
     why: path.isAbsolute(text)
       ? `the target's launch function returned this path as ${what}`
-      : `the ${what} from the target's launch function exists neither in ${searchDirs.here} nor in ` +
+      : `the ${what} from the target's launch function exists neither in ${searchDirs.workingDir} nor in ` +
         `${searchDirs.folder}`,
     fix: `correct ${what} in the target file`,
   });
@@ -61,6 +65,9 @@ function isRelativePath(text: string): boolean {
   return /^[^-].*[./\\]|^\.\.?[/\\]/.test(text) && !path.isAbsolute(text);
 }
 
-function findExistingPath({ here, folder }: Places, text: string): string | undefined {
-  return [here, folder].map((directory) => path.resolve(directory, text)).find(existsSync);
+function findExistingPath(
+  { workingDir, folder }: SearchDirectories,
+  text: string,
+): string | undefined {
+  return [workingDir, folder].map((directory) => path.resolve(directory, text)).find(existsSync);
 }

@@ -5,9 +5,9 @@ import { UserError } from '../../lib/user-error.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 import { asDefinition, isRecord } from './definition.ts';
-import { errorText } from './error-text.ts';
-import { guardedTarget } from './guarded-target.ts';
-import { Overdue, UserCode } from './user-code.ts';
+import { formatError } from './error-text.ts';
+import { guardTarget } from './guarded-target.ts';
+import { UserCodeTimeoutError, UserCode } from './user-code.ts';
 
 const LOAD_LIMIT_MS = 10_000;
 const KIT_URL = new URL('../kit.ts', import.meta.url).href;
@@ -48,17 +48,17 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
     loaded = await code.within(LOAD_LIMIT_MS, async () => loadModule(file, PROVIDED_MODULES));
   } catch (error) {
     const why =
-      error instanceof Overdue
+      error instanceof UserCodeTimeoutError
         ? `loading did not finish within ${LOAD_LIMIT_MS / 1000} s; the module is waiting for something`
         : formatWithLine(error, file);
     throw loadError(specifier, why, 'correct the file or its imports', error);
   }
-  code.throwEscaped();
+  code.throwUncaught();
   const exported = 'target' in loaded ? loaded['target'] : defaultExport(loaded);
   if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
   const definition = asDefinition(specifier, exported);
   const name = path.basename(file).replace(/\.[a-z]+$/i, '');
-  return { target: guardedTarget(definition, { code, name }), code };
+  return { target: guardTarget(definition, { code, name }), code };
 }
 
 function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {
@@ -74,7 +74,7 @@ function loadError(specifier: string, why: string, fix: string, cause?: unknown)
 
 /** Formats an error with its line number in the file, if the stack trace has one. */
 function formatWithLine(error: unknown, file: string): string {
-  const text = errorText(error);
+  const text = formatError(error);
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   const line = new RegExp(`${RegExp.escape(file)}:(\\d+)`).exec(stack)?.[1];
   return line === undefined ? text : `${text} (line ${line})`;

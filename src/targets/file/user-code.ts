@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { UserError } from '../../lib/user-error.ts';
-import { errorText } from './error-text.ts';
+import { formatError } from './error-text.ts';
 
 /** Thrown when a target file's code does not finish in time. */
-export class Overdue extends Error {
+export class UserCodeTimeoutError extends Error {
   override readonly name = 'TimeoutError';
 }
 
@@ -28,12 +28,12 @@ export class UserCode {
     return this.#file;
   }
 
-  get escaped(): UserError | undefined {
+  get uncaughtError(): UserError | undefined {
     return this.#uncaughtError;
   }
 
   /** Throws the recorded uncaught error, if there is one. */
-  throwEscaped(): void {
+  throwUncaught(): void {
     if (this.#uncaughtError !== undefined) throw this.#uncaughtError;
   }
 
@@ -50,7 +50,7 @@ export class UserCode {
     const limit = Promise.withResolvers<never>();
     // The timer also keeps the process alive while `act` waits forever.
     const timer = setTimeout(() => {
-      limit.reject(new Overdue(`timed out after ${Math.round(limitMs)} ms`));
+      limit.reject(new UserCodeTimeoutError(`timed out after ${Math.round(limitMs)} ms`));
     }, limitMs);
     try {
       const acting = this.run(async () => act());
@@ -61,11 +61,11 @@ export class UserCode {
   }
 
   /** Records an uncaught error. */
-  noteEscaped(error: unknown): void {
+  recordUncaught(error: unknown): void {
     this.#uncaughtError ??= new UserError({
       kind: 'usage',
       code: 'GONG-E146',
-      what: `uncaught error in ${this.#file}: ${errorText(error)}`,
+      what: `uncaught error in ${this.#file}: ${formatError(error)}`,
       why: "the file's code started an operation that failed, and did not await it or handle its errors",
       fix: "await every promise, and add .on('error', …) to every socket and emitter",
       cause: error,
@@ -76,12 +76,12 @@ export class UserCode {
 /** Records an uncaught error if a target file's code caused it, and returns whether it did. */
 export function isFromUserCode(error: unknown): boolean {
   const code = currentUserCode.getStore();
-  code?.noteEscaped(error);
+  code?.recordUncaught(error);
   return code !== undefined;
 }
 
 /** Call this in an exit handler. Returns an error if a target file's code caused the exit. */
-export function endedTheProcess(): UserError | undefined {
+export function userCodeExitError(): UserError | undefined {
   const code = currentUserCode.getStore();
   if (code === undefined) return undefined;
   return new UserError({

@@ -36,14 +36,14 @@ export class WrittenTypes {
   readonly #seen = new Set<TypeName>();
 
   /** Records the type of an invoked value, or of its elements, such as the pair of a `cas`. */
-  note(value: Json): void {
-    if (Array.isArray(value)) for (const one of value) this.note(one);
+  record(value: Json): void {
+    if (Array.isArray(value)) for (const one of value) this.record(one);
     const type = typeOf(value);
     if (type !== undefined) this.#seen.add(type);
   }
 
   /** Returns the value's type if values were written, but none of this type. */
-  stranger(value: Json): TypeName | undefined {
+  findUnwrittenType(value: Json): TypeName | undefined {
     const type = typeOf(value);
     return this.#seen.size === 0 || type === undefined || this.#seen.has(type) ? undefined : type;
   }

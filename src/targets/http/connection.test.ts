@@ -4,7 +4,7 @@ import https from 'node:https';
 import tls from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { certificateFile } from '../../raft/node/testing/identities.ts';
-import { answerText, startRudeServer } from '../testing/rude-server.ts';
+import { httpResponse, startRawServer } from '../testing/raw-server.ts';
 import { Connection } from './connection.ts';
 
 const SECOND = 1_000_000_000;
@@ -13,7 +13,7 @@ const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const GET = { method: 'GET', path: '/x' } as const;
 
 test('a request with an invalid path or header is never sent', async () => {
-  await using server = await startRudeServer(() => {});
+  await using server = await startRawServer(() => {});
   await using connection = new Connection(server.url);
   const requests = [
     { ...GET, path: 'x' },
@@ -31,8 +31,8 @@ test('a request with an invalid path or header is never sent', async () => {
 });
 
 test('headers and body are sent as given, with Content-Length in bytes', async () => {
-  await using server = await startRudeServer((socket) => {
-    socket.on('data', () => socket.write(answerText(200, 'é')));
+  await using server = await startRawServer((socket) => {
+    socket.on('data', () => socket.write(httpResponse(200, 'é')));
   });
   await using connection = new Connection(server.url);
   const request = { method: 'PUT', path: '/x', body: '"é"' } as const;
@@ -51,7 +51,7 @@ test('headers and body are sent as given, with Content-Length in bytes', async (
 });
 
 test('a 1xx response is skipped, and a response without a length ends when the connection closes', async () => {
-  await using server = await startRudeServer((socket) => {
+  await using server = await startRawServer((socket) => {
     socket.on('data', () => socket.end('HTTP/1.1 102 X\r\n\r\nHTTP/1.1 200 X\r\n\r\nto the end'));
   });
   await using connection = new Connection(server.url);
@@ -63,7 +63,7 @@ test('a 1xx response is skipped, and a response without a length ends when the c
 });
 
 test("a response that is not HTTP leaves the request's outcome unknown", async () => {
-  await using server = await startRudeServer((socket) => {
+  await using server = await startRawServer((socket) => {
     socket.on('data', () => socket.write('220 mail.example ESMTP\r\n'));
   });
   await using connection = new Connection(server.url);
@@ -74,7 +74,7 @@ test("a response that is not HTTP leaves the request's outcome unknown", async (
 });
 
 test('a streaming response is delivered in chunks until the connection is closed', async () => {
-  await using server = await startRudeServer((socket) => {
+  await using server = await startRawServer((socket) => {
     socket.on('data', () => {
       socket.write('HTTP/1.1 200 X\r\ntransfer-encoding: chunked\r\n\r\n2\r\nab\r\n');
       setImmediate(() => socket.write('1\r\nc\r\n'));

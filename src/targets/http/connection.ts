@@ -23,11 +23,11 @@ const NOT_IN_PATH = /[^\x21-\x7e]/;
 type Parser = InstanceType<typeof HTTPParser>;
 
 /** Receives a response body chunk by chunk. */
-export type TakePiece = (chunk: Uint8Array) => void;
+export type ChunkHandler = (chunk: Uint8Array) => void;
 
 interface PendingRequest {
   readonly text: string;
-  readonly onData: TakePiece | undefined;
+  readonly onData: ChunkHandler | undefined;
   readonly resolve: (exchange: Exchange) => void;
   readonly timer: NodeJS.Timeout | undefined;
   isSent: boolean;
@@ -71,7 +71,7 @@ export class Connection implements AsyncDisposable {
    * @param deadlineNs - the timeout, relative to now; Infinity for a streaming response
    * @param onData - receives the body in chunks, in which case the returned body is empty
    */
-  exchange(request: HttpRequest, deadlineNs: number, onData?: TakePiece): Promise<Exchange> {
+  exchange(request: HttpRequest, deadlineNs: number, onData?: ChunkHandler): Promise<Exchange> {
     assert(this.#pending === undefined, 'a connection has one request at a time');
     const { promise, resolve } = Promise.withResolvers<Exchange>();
     let text: string;

@@ -121,18 +121,18 @@ const CATALOG: readonly Program[] = [
 
 /** The default version of each program, by target name. */
 export const PROGRAMS: ReadonlyMap<string, Program> = new Map(
-  CATALOG.filter((one) => one === programOf(one.target)).map((one) => [one.target, one]),
+  CATALOG.filter((one) => one === findInCatalog(one.target)).map((one) => [one.target, one]),
 );
 
 /** Returns the versions of a target's program that can be fetched, oldest first. */
-export function versionsOf(target: string): readonly string[] {
+export function listVersions(target: string): readonly string[] {
   return CATALOG.filter((one) => one.target === target)
     .map(({ version }) => version)
     .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
 /** Looks up a target's program. An explicit version never comes from PATH, which may hold any. */
-export function programOf(target: string, version?: string): Program | undefined {
+export function findInCatalog(target: string, version?: string): Program | undefined {
   // Redlock is a client library whose nodes are Redis servers.
   const name = target === 'redlock' ? 'redis' : target;
   const all = CATALOG.filter((one) => one.target === name);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { programOfCommit } from './commit.ts';
+import { buildProgramAtCommit } from './commit.ts';
 
 /** Creates a repository whose program prints "old" in the commit and "new" in the working tree. */
 function createRepository(): string {
@@ -24,12 +24,12 @@ function createRepository(): string {
 }
 
 test('a program is built from the commit, not from the working tree', async () => {
-  const built = await programOfCommit({ entry: createRepository(), commit: 'HEAD' });
+  const built = await buildProgramAtCommit({ entry: createRepository(), commit: 'HEAD' });
   expect(execFileSync(process.execPath, [built], { encoding: 'utf8' })).toBe('old\n');
 });
 
 test.each(['1234567', '--all'])('the invalid commit %s is rejected', async (commit) => {
-  await expect(programOfCommit({ entry: createRepository(), commit })).rejects.toMatchObject({
+  await expect(buildProgramAtCommit({ entry: createRepository(), commit })).rejects.toMatchObject({
     code: 'GONG-E522',
     why: 'the clone has no such commit',
   });

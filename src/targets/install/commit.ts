@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { bundle } from '../../clusters/docker/images/bundle.ts';
-import { output } from '../../clusters/docker/images/command.ts';
+import { runCommand } from '../../clusters/docker/images/command.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { FetchOptions } from './fetch.ts';
 import { programsCache } from './find.ts';
@@ -15,7 +15,7 @@ import { programsCache } from './find.ts';
  * @param entry - the program's source file in a clone
  * @throws UserError (`usage`, GONG-E522) outside a clone, or if the commit lacks the program
  */
-export async function programOfCommit(
+export async function buildProgramAtCommit(
   { entry, commit }: { readonly entry: string; readonly commit: string },
   { signal, onProgress }: FetchOptions = {},
 ): Promise<string> {
@@ -27,8 +27,8 @@ export async function programOfCommit(
   const scratch = await mkdtemp(`${built}-`);
   try {
     const archive = path.join(scratch, 'sources.tar');
-    await output('git', ['-C', root, 'archive', `--output=${archive}`, hash], signal);
-    await output('tar', ['-xf', archive, '-C', scratch], signal);
+    await runCommand('git', ['-C', root, 'archive', `--output=${archive}`, hash], signal);
+    await runCommand('tar', ['-xf', archive, '-C', scratch], signal);
     await symlink(path.join(root, 'node_modules'), path.join(scratch, 'node_modules'));
     const unfinished = path.join(scratch, 'built.mjs');
     await writeFile(unfinished, await bundle(pathToFileURL(path.join(scratch, source))));
@@ -43,7 +43,7 @@ export async function programOfCommit(
 async function locate(entry: string, commit: string) {
   const git = async (why: string, ...args: readonly string[]): Promise<string> => {
     try {
-      return (await output('git', ['-C', path.dirname(entry), ...args])).trim();
+      return (await runCommand('git', ['-C', path.dirname(entry), ...args])).trim();
     } catch (cause) {
       throw new UserError({
         kind: 'usage',

@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { glob, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { output } from '../../clusters/docker/images/command.ts';
+import { runCommand } from '../../clusters/docker/images/command.ts';
 import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-packages.ts';
 import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Program } from './catalog.ts';
-import { directoryOf, fileIn, findProgram } from './find.ts';
+import { unpackDirectory, findExecutableIn, findProgram } from './find.ts';
 import { relocate } from './relocate.ts';
 
 export interface FetchOptions {
@@ -28,16 +28,16 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
   if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
   const found = findProgram(program);
   if (found !== undefined) return found.file;
-  const to = directoryOf(program);
+  const to = unpackDirectory(program);
   await mkdir(path.dirname(to), { recursive: true });
   const scratch = await mkdtemp(`${to}-`);
   try {
     await download(program, scratch, options);
     const root = path.join(scratch, 'root');
     for await (const file of glob(path.join(scratch, 'packages/*.deb'))) {
-      await output('dpkg-deb', ['--extract', file, root], options.signal);
+      await runCommand('dpkg-deb', ['--extract', file, root], options.signal);
     }
-    const file = fileIn(root, program);
+    const file = findExecutableIn(root, program);
     if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
     await relocate(root, file);
     // Another process may have fetched the program meanwhile, and may be running it.
@@ -76,14 +76,14 @@ async function download(
     onProgress?.(`fetching ${program.packages.join(', ')} (Debian ${program.suite}) from ${uri}`);
     const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
     await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
-    await output('apt-get', ['update', '--error-on=any', ...flags], signal);
+    await runCommand('apt-get', ['update', '--error-on=any', ...flags], signal);
     const names = new Set([
       ...program.packages,
       ...(await dependencyNames(program, flags, signal)),
     ]);
     // `apt-get download` writes to its working directory.
     const get = ['apt-get', 'download', ...flags, ...names];
-    await output('env', [`--chdir=${packages}`, ...get], signal);
+    await runCommand('env', [`--chdir=${packages}`, ...get], signal);
   };
   try {
     await from(mirror, '');
@@ -105,8 +105,8 @@ async function dependencyNames(
 ): Promise<readonly string[]> {
   if (dependencies === undefined) return [];
   const simulate = ['install', '--simulate', '--no-install-recommends', ...flags, ...packages];
-  const plan = await output('apt-get', simulate, signal);
-  const [, ownLibc] = (await output('getconf', ['GNU_LIBC_VERSION'], signal)).split('.');
+  const plan = await runCommand('apt-get', simulate, signal);
+  const [, ownLibc] = (await runCommand('getconf', ['GNU_LIBC_VERSION'], signal)).split('.');
   return Array.from(plan.matchAll(/^Inst (\S+) \((?:2\.(\d+))?/gm))
     .filter(([, name, minor]) => name !== 'libc6' || Number(minor) > Number(ownLibc))
     .map(([, name = '']) => name)

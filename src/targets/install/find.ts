@@ -2,7 +2,7 @@ import { existsSync, globSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { type Program, programOf } from './catalog.ts';
+import { type Program, findInCatalog } from './catalog.ts';
 import { isExecutable } from './command.ts';
 
 export interface FoundProgram {
@@ -18,7 +18,7 @@ export interface FoundProgram {
 }
 
 /** The subdirectory for scripts that start a program with a newer C library than the machine's. */
-export const LAUNCHERS = 'launchers';
+export const LAUNCHERS_DIRECTORY = 'launchers';
 
 /** Returns the directory of all programs that Gong has fetched or built. */
 export function programsCache(): string {
@@ -27,7 +27,7 @@ export function programsCache(): string {
 }
 
 /** Returns the root directory into which a program's packages are unpacked. */
-export function directoryOf({ target, suite }: Program): string {
+export function unpackDirectory({ target, suite }: Program): string {
   return path.join(programsCache(), `${target}-${suite}`);
 }
 
@@ -47,18 +47,21 @@ function findInstalled({ command, isOnlyFetched }: Program): FoundProgram | unde
 }
 
 function findFetched(program: Program): FoundProgram | undefined {
-  const root = directoryOf(program);
-  const file = fileIn(root, program);
+  const root = unpackDirectory(program);
+  const file = findExecutableIn(root, program);
   if (file === undefined) return undefined;
-  const launcher = path.join(root, LAUNCHERS, program.command);
+  const launcher = path.join(root, LAUNCHERS_DIRECTORY, program.command);
   if (isExecutable(launcher)) return { file: launcher, env: {}, isFetched: true, root };
-  const libraries = librariesIn(root);
+  const libraries = listLibraryDirectories(root);
   const env = libraries.length === 0 ? {} : { LD_LIBRARY_PATH: libraries.join(path.delimiter) };
   return { file: path.join(root, file), env, isFetched: true, root };
 }
 
 /** Returns the executable's path relative to the unpacked packages, if they contain it. */
-export function fileIn(root: string, { folder = 'usr/bin', command }: Program): string | undefined {
+export function findExecutableIn(
+  root: string,
+  { folder = 'usr/bin', command }: Program,
+): string | undefined {
   const files = globSync(`${folder}/${command}`, { cwd: root });
   return files.find((file) => isExecutable(path.join(root, file)));
 }
@@ -70,7 +73,7 @@ export function fileIn(root: string, { folder = 'usr/bin', command }: Program): 
  * @throws UserError (`infrastructure`, GONG-E402) when the program is not installed
  */
 export function requireProgram(target: string, version?: string): FoundProgram {
-  const program = programOf(target, version);
+  const program = findInCatalog(target, version);
   const found = program === undefined ? undefined : findProgram(program);
   if (found !== undefined) return found;
   const name = version === undefined ? target : `${target}@${version}`;
@@ -87,7 +90,7 @@ export function requireProgram(target: string, version?: string): FoundProgram {
 }
 
 /** Lists Debian's per-architecture library directories, such as `usr/lib/x86_64-linux-gnu`. */
-export function librariesIn(root: string): readonly string[] {
+export function listLibraryDirectories(root: string): readonly string[] {
   return ['usr/lib', 'lib'].flatMap((name) => {
     const folder = path.join(root, name);
     if (!existsSync(folder)) return [];

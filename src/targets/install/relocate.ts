@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs';
 import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { LAUNCHERS, librariesIn } from './find.ts';
+import { LAUNCHERS_DIRECTORY, listLibraryDirectories } from './find.ts';
 
 /**
  * Makes unpacked packages work from any directory.
@@ -35,13 +35,15 @@ async function writeLauncher(options: {
   readonly loader: string;
 }): Promise<void> {
   const { root, file, loader } = options;
-  const libraries = librariesIn(root).map((folder) => `$root/${path.relative(root, folder)}`);
+  const libraries = listLibraryDirectories(root).map(
+    (folder) => `$root/${path.relative(root, folder)}`,
+  );
   const lines = [
     '#!/bin/sh',
     'root=${0%/*}/..',
     `exec "$root/${loader}" --library-path "${libraries.join(':')}" "$root/${file}" "$@"`,
   ];
-  await mkdir(path.join(root, LAUNCHERS));
-  const launcher = path.join(root, LAUNCHERS, path.basename(file));
+  await mkdir(path.join(root, LAUNCHERS_DIRECTORY));
+  const launcher = path.join(root, LAUNCHERS_DIRECTORY, path.basename(file));
   await writeFile(launcher, `${lines.join('\n')}\n`, { mode: 0o755 });
 }

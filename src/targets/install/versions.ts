@@ -1,14 +1,14 @@
 import type { TargetVersions } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
-import { programOf, versionsOf } from './catalog.ts';
+import { findInCatalog, listVersions } from './catalog.ts';
 
 /** Lists a target's versions in Debian's releases. A run fetches those that it needs. */
 export function debianVersions(target: string): TargetVersions {
   return {
-    known: versionsOf(target),
+    known: listVersions(target),
     async prepare(version, options) {
       const { fetchProgram } = await import('./fetch.ts');
-      await fetchProgram(defined(programOf(target, version), 'the version is known'), options);
+      await fetchProgram(defined(findInCatalog(target, version), 'the version is known'), options);
     },
   };
 }

@@ -1,7 +1,7 @@
 import type { LaunchRequest } from '../../contracts/target.ts';
-import { addressesOf, directAddress } from '../relay/announced.ts';
-import type { Place } from '../relay/tcp.ts';
-import type { Member, RelayPlan } from './relay.ts';
+import { planAddresses, directAddress } from '../relay/announced.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
+import type { GaleraMember, RelayPlan } from './relay.ts';
 
 /** The additional configuration of a node in a Galera cluster. */
 export interface GaleraNode {
@@ -55,33 +55,33 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
 }
 
 interface GaleraAddresses {
-  readonly listens: Place;
-  readonly others: readonly Place[];
+  readonly listens: TcpAddress;
+  readonly others: readonly TcpAddress[];
   readonly relay: RelayPlan | undefined;
 }
 
 /** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
 function assignAddresses(request: LaunchRequest): GaleraAddresses {
   const { node, common, peerPort, peers } = request;
-  const addresses = addressesOf(request);
+  const addresses = planAddresses(request);
   if (addresses === undefined) {
     const others = peers.map(({ port }) => directAddress(port));
     return { listens: directAddress(peerPort), others, relay: undefined };
   }
-  const { announcedBy, sourceOf, planFor } = addresses;
-  const memberOf = (name: string): Member => ({
+  const { announcedAddress, sourceAddress, planFor } = addresses;
+  const memberOf = (name: string): GaleraMember => ({
     name,
-    announced: announcedBy(name).host,
-    listens: sourceOf(name),
+    announced: announcedAddress(name).host,
+    listens: sourceAddress(name),
     proxyHost: common?.hosts[name] ?? '',
   });
-  const { port } = announcedBy(node);
-  const listens = { host: sourceOf(node), port };
+  const { port } = announcedAddress(node);
+  const listens = { host: sourceAddress(node), port };
   const { proxy, behindLinks } = planFor(listens);
   const names = peers.map(({ id }) => id);
   return {
     listens,
-    others: names.map(announcedBy),
+    others: names.map(announcedAddress),
     relay: { own: memberOf(node), others: names.map(memberOf), port, proxy, behindLinks },
   };
 }

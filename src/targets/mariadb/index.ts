@@ -2,12 +2,12 @@ import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
-import type { Tunables } from '../sql/settings.ts';
+import type { SqlSettings } from '../sql/settings.ts';
 import {
   AFTER_LOST_COMMITS,
   CRASH_FAULTS,
   type Deployment,
-  type Documented,
+  type DocumentedGuarantee,
   sqlTarget,
 } from '../sql/target.ts';
 import type { Query } from '../sql/wire.ts';
@@ -82,7 +82,7 @@ async function readVersion(query: Query): Promise<string | undefined> {
 /** @throws UserError (`usage`, GONG-E572) when snapshot isolation is requested but unsupported */
 async function readSettings(
   query: Query,
-  _: Tunables,
+  _: SqlSettings,
   { snapshotIsolation: requested }: ServerSettings,
 ): Promise<ServerSettings> {
   const hasSnapshotIsolation = await isEnabled(query, 'innodb_snapshot_isolation');
@@ -105,7 +105,10 @@ async function readSettings(
   };
 }
 
-function guarantee(config: Tunables, { nodes, readMode, servers }: Deployment): Documented {
+function guarantee(
+  config: SqlSettings,
+  { nodes, readMode, servers }: Deployment,
+): DocumentedGuarantee {
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster
@@ -125,7 +128,7 @@ function guarantee(config: Tunables, { nodes, readMode, servers }: Deployment): 
   return { ...single, isolation, weaker };
 }
 
-function singleServerGuarantee({ isolation, snapshotIsolation }: Tunables): Documented {
+function singleServerGuarantee({ isolation, snapshotIsolation }: SqlSettings): DocumentedGuarantee {
   if (isolation === 'read-uncommitted') {
     const note = 'reads see uncommitted writes';
     return { isolation, weaker: { allows: ['dirty-read', 'failed-write-visible'], note } };
@@ -147,7 +150,7 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
   return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [EARLY_VISIBILITY] : [];
 }
 
-function galeraWarnings({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
+function galeraWarnings({ isolation }: SqlSettings, isLaunched: boolean): readonly string[] {
   const weak =
     'Galera guarantees serializable only within one node, so transactions are checked as ' +
     'read-committed. For a stronger test, pass --isolation repeatable-read --set ' +

@@ -22,7 +22,7 @@ const SYNCED_BINLOG = [
 ];
 
 /** The argument of `wrapper.ts`. */
-export interface KeptMariadb {
+export interface MariadbLaunch {
   readonly command: string;
   readonly env: Readonly<Record<string, string>>;
   /** The `usr` directory of the unpacked packages. */
@@ -62,7 +62,7 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
     ...(request.peers.length === 0 ? SYNCED_BINLOG : []),
   ];
   const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
-  const launch: KeptMariadb = { command, env, base, home, args, galera };
+  const launch: MariadbLaunch = { command, env, base, home, args, galera };
   // Galera's state transfer scripts create their own process groups.
   return {
     command: process.execPath,

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { throughLink } from '../relay/announced.ts';
-import type { Place } from '../relay/tcp.ts';
+import { connectThroughLink } from '../relay/announced.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 
 /** The addresses of one Galera node. */
-export interface Member {
+export interface GaleraMember {
   readonly name: string;
   /** The address on which Galera listens and from which it connects. */
   readonly listens: string;
@@ -15,14 +15,14 @@ export interface Member {
 }
 
 export interface RelayPlan {
-  readonly own: Member;
-  readonly others: readonly Member[];
+  readonly own: GaleraMember;
+  readonly others: readonly GaleraMember[];
   /** The port that all member addresses use. */
   readonly port: number;
   /** The SOCKS5 proxy that leads to the links. */
-  readonly proxy: Place;
+  readonly proxy: TcpAddress;
   /** The address at which connections arrive from a link. */
-  readonly behindLinks: Place;
+  readonly behindLinks: TcpAddress;
 }
 
 /**
@@ -41,9 +41,9 @@ async function route({ own, others, port, proxy }: RelayPlan, socket: Socket): P
   const caller = others.find(({ listens }) => listens === socket.remoteAddress);
   if (caller === undefined)
     throw new Error(`${socket.remoteAddress} is not the address of another node`);
-  const inward = await throughLink({ proxy, proxyHost: own.proxyHost }, caller.name);
+  const inward = await connectThroughLink({ proxy, proxyHost: own.proxyHost }, caller.name);
   forward(socket, inward);
-  const outward = await throughLink({ proxy, proxyHost: caller.proxyHost }, own.name);
+  const outward = await connectThroughLink({ proxy, proxyHost: caller.proxyHost }, own.name);
   forward(outward, socket);
   // Galera takes a connection's source as the caller's address and advertises it to others.
   const server = connect({
@@ -66,7 +66,7 @@ function forward(from: Socket, to: Socket): void {
   to.on('close', () => from.resume());
 }
 
-async function listen({ host, port }: Place, accept: (socket: Socket) => void): Promise<void> {
+async function listen({ host, port }: TcpAddress, accept: (socket: Socket) => void): Promise<void> {
   const server = createServer({ noDelay: true }, (socket) => accept(socket.on('error', () => {})));
   await once(server.listen(port, host), 'listening');
 }

@@ -1,6 +1,6 @@
 import type { RollbackCheck } from '../sql/client.ts';
-import type { Tunables } from '../sql/settings.ts';
-import { type Query, spelled } from '../sql/wire.ts';
+import type { SqlSettings } from '../sql/settings.ts';
+import { type Query, levelToSql } from '../sql/wire.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
 const UNKNOWN_VARIABLE = '1193';
@@ -17,15 +17,15 @@ WHERE id.VARIABLE_NAME = 'wsrep_cluster_conf_id'
 AND state.VARIABLE_NAME = 'wsrep_cluster_status' AND state.VARIABLE_VALUE = 'Primary'`;
 
 /** Sets autocommit and the isolation level, in MariaDB and in TiDB. */
-export async function prepareSession(query: Query, { isolation }: Tunables): Promise<void> {
+export async function prepareSession(query: Query, { isolation }: SqlSettings): Promise<void> {
   await query('SET SESSION autocommit = 1');
-  await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${spelled(isolation)}`);
+  await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${levelToSql(isolation)}`);
 }
 
 /** Sets up a client's session in MariaDB. See `SqlSystem.prepare`. */
 export async function prepareMariadbSession(
   query: Query,
-  config: Tunables,
+  config: SqlSettings,
   { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
 ): Promise<RollbackCheck | undefined> {
   await prepareSession(query, config);
@@ -50,7 +50,7 @@ export async function prepareMariadbSession(
  */
 function checkGaleraRollback(viewId: string | undefined, syncWait: number): RollbackCheck {
   return async (error, query) => {
-    if (MYSQL_WIRE.errorOf(error)?.code !== DEADLOCK) return true;
+    if (MYSQL_WIRE.classifyError(error)?.code !== DEADLOCK) return true;
     if (viewId === undefined) return false;
     if (syncWait === SYNC_WAIT_ALL) return (await readViewId(query)) === viewId;
     await setSyncWait(query, SYNC_WAIT_ALL);
@@ -65,7 +65,7 @@ async function readViewId(query: Query): Promise<string | undefined> {
   try {
     return (await query(PRIMARY_VIEW_ID)).value;
   } catch (error) {
-    if (MYSQL_WIRE.errorOf(error) === undefined) throw error;
+    if (MYSQL_WIRE.classifyError(error) === undefined) throw error;
     return undefined;
   }
 }
@@ -85,7 +85,7 @@ export async function queryIfKnown(query: Query, sql: string): Promise<string | 
   try {
     return (await query(sql)).value;
   } catch (error) {
-    if (MYSQL_WIRE.errorOf(error)?.code !== UNKNOWN_VARIABLE) throw error;
+    if (MYSQL_WIRE.classifyError(error)?.code !== UNKNOWN_VARIABLE) throw error;
     return undefined;
   }
 }

@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
 import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startRudeServer } from '../testing/rude-server.ts';
+import { startRawServer } from '../testing/raw-server.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
 /** `n1.pem` is valid for the name n1 and the address 127.0.0.1. */
@@ -29,7 +29,7 @@ async function logIn(host: string): Promise<{ error: unknown; hasSentLogin: bool
   setDefaultCACertificates([readPem('ca.pem')]);
   onTestFinished(() => setDefaultCACertificates(authorities));
   let hasSentLogin = false;
-  await using server = await startRudeServer((socket) => {
+  await using server = await startRawServer((socket) => {
     const [outer, inner] = duplexPair();
     const identity = { key: readPem('n1.key'), cert: readPem('n1.pem') };
     const secure = new TLSSocket(inner, { isServer: true, ...identity }).on('error', () => {});

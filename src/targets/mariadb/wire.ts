@@ -38,7 +38,7 @@ export const MYSQL_WIRE: Wire = {
   append: `${INSERT} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
     (driver ??= import('mysql2/promise').then((mysql) => createLogIn(mysql.createConnection))),
-  errorOf(error) {
+  classifyError(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
     // Socket errors have negative numbers.
     return number > 0

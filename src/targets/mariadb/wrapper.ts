@@ -1,18 +1,20 @@
 /** Initializes and runs one MariaDB node. Usage: `node wrapper.ts JSON`. */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { OWN_NAME } from '../sql/settings.ts';
-import { Steps } from '../sql/steps.ts';
+import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
+import { ProgramRunner } from '../sql/steps.ts';
 import type { GaleraNode } from './galera.ts';
-import type { KeptMariadb } from './launch.ts';
+import type { MariadbLaunch } from './launch.ts';
 import { startRelay } from './relay.ts';
 
 // Gong generated this argument, so it needs no validation.
-const { command, env, base, home, args, galera } = JSON.parse(process.argv[2] ?? '') as KeptMariadb;
+const { command, env, base, home, args, galera } = JSON.parse(
+  process.argv[2] ?? '',
+) as MariadbLaunch;
 const data = path.join(home, 'data');
 const wrappers = path.join(home, 'bin');
 const PATH = [path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
-const steps = new Steps({
+const steps = new ProgramRunner({
   cwd: home,
   env: { ...process.env, ...env, PATH, GONG_RSYNC: path.join(base, 'bin/rsync') },
   stopSignal: 'SIGTERM',
@@ -38,11 +40,15 @@ async function install(): Promise<void> {
     "SET @auth_root_socket = 'root';",
     ...scripts.map((name) => readFileSync(`${base}/share/mysql/mysql_${name}.sql`, 'utf8')),
     'FLUSH PRIVILEGES;',
-    `CREATE DATABASE ${OWN_NAME};`,
-    `CREATE USER ${OWN_NAME};`,
-    `GRANT ALL ON ${OWN_NAME}.* TO ${OWN_NAME};\n`,
+    `CREATE DATABASE ${DEFAULT_LOGIN_NAME};`,
+    `CREATE USER ${DEFAULT_LOGIN_NAME};`,
+    `GRANT ALL ON ${DEFAULT_LOGIN_NAME}.* TO ${DEFAULT_LOGIN_NAME};\n`,
   ];
-  await steps.must(command, [...args, `--datadir=${draft}`, '--bootstrap'], statements.join('\n'));
+  await steps.runOrExit(
+    command,
+    [...args, `--datadir=${draft}`, '--bootstrap'],
+    statements.join('\n'),
+  );
   renameSync(draft, data);
 }
 

@@ -1,7 +1,7 @@
 /** JetStream's JSON API. Sources: `jetstream_api.go` and `errors.json` of nats-server 2.9. */
 import { tryParseJson } from '../responses.ts';
 import { StepError } from '../stepwise/client.ts';
-import type { Ask, Request } from './connection.ts';
+import type { SendRequest, Request } from './connection.ts';
 
 /** The response fields that Gong reads. */
 export interface Reply {
@@ -17,7 +17,7 @@ export interface Reply {
   };
 }
 
-export interface Stored {
+export interface StoredMessage {
   readonly sequence: number;
   readonly text: string;
 }
@@ -40,15 +40,17 @@ const DEFINITE_ERRORS: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /** @throws StepError when there is no response, or it is not a JSON object */
-export async function askApi(send: Ask, request: Request): Promise<Reply> {
+export async function requestApi(send: SendRequest, request: Request): Promise<Reply> {
   const text = (await send(request)).string();
   const reply = tryParseJson(text);
   if (typeof reply === 'object' && reply !== null) return reply;
-  throw errorOf(request, { error: { description: `unexpected response: ${text.slice(0, 200)}` } });
+  throw toStepError(request, {
+    error: { description: `unexpected response: ${text.slice(0, 200)}` },
+  });
 }
 
 /** Classifies a response that lacks the expected result as `fail` or `info`. */
-export function errorOf({ isChange }: Request, { error }: Reply): StepError {
+export function toStepError({ isChange }: Request, { error }: Reply): StepError {
   const outcome = isChange && !DEFINITE_ERRORS.has(error?.err_code) ? 'info' : 'fail';
   const text =
     typeof error?.description === 'string' ? error.description : 'the response contains no result';
@@ -57,24 +59,27 @@ export function errorOf({ isChange }: Request, { error }: Reply): StepError {
 }
 
 /** Appends a message to the stream of its subject, and waits for the acknowledgement. */
-export async function publish(send: Ask, message: Omit<Request, 'isChange'>): Promise<void> {
+export async function publish(
+  send: SendRequest,
+  message: Omit<Request, 'isChange'>,
+): Promise<void> {
   const request = { ...message, isChange: true };
-  const reply = await askApi(send, request);
-  if (reply.error !== undefined || typeof reply.seq !== 'number') throw errorOf(request, reply);
+  const reply = await requestApi(send, request);
+  if (reply.error !== undefined || typeof reply.seq !== 'number') throw toStepError(request, reply);
 }
 
 /** Reads a message from the stream's leader. Returns undefined if there is none. */
 export async function getFromLeader(
-  send: Ask,
+  send: SendRequest,
   stream: string,
   query:
     { readonly last_by_subj: string } | { readonly next_by_subj: string; readonly seq: number },
-): Promise<Stored | undefined> {
+): Promise<StoredMessage | undefined> {
   const subject = `$JS.API.STREAM.MSG.GET.${stream}`;
   const request = { subject, body: JSON.stringify(query), isChange: false };
-  const reply = await askApi(send, request);
+  const reply = await requestApi(send, request);
   if (reply.error?.err_code === NO_MESSAGE_FOUND) return undefined;
   const { seq, data = '' } = reply.message ?? {};
-  if (typeof seq !== 'number' || typeof data !== 'string') throw errorOf(request, reply);
+  if (typeof seq !== 'number' || typeof data !== 'string') throw toStepError(request, reply);
   return { sequence: seq, text: Buffer.from(data, 'base64').toString() };
 }

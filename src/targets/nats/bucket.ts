@@ -1,37 +1,37 @@
 /** A register is a key of the bucket. Its revision is the sequence number of its last message. */
-import type { Attempted } from '../../raft/client/session-client.ts';
-import { done, NOT_APPLIED, StepError } from '../stepwise/client.ts';
-import { getFromLeader, publish, type Stored } from './api.ts';
-import type { Ask } from './connection.ts';
+import type { AttemptOutcome } from '../../raft/client/session-client.ts';
+import { okResult, NOT_APPLIED, StepError } from '../stepwise/client.ts';
+import { getFromLeader, publish, type StoredMessage } from './api.ts';
+import type { SendRequest } from './connection.ts';
 import { BUCKET, subjectOf } from './streams.ts';
 
-export async function readFromLeader(send: Ask, key: string): Promise<Attempted> {
-  return done(valueOf((await getLastMessage(send, key))?.text));
+export async function readFromLeader(send: SendRequest, key: string): Promise<AttemptOutcome> {
+  return okResult(valueOf((await getLastMessage(send, key))?.text));
 }
 
 /** Reads from any replica. The response does not identify the replica. */
-export async function readDirect(send: Ask, key: string): Promise<Attempted> {
+export async function readDirect(send: SendRequest, key: string): Promise<AttemptOutcome> {
   const subject = `$JS.API.DIRECT.GET.${BUCKET.name}.${subjectOf(BUCKET, key)}`;
   const response = await send({ subject, isChange: false });
   const { headers } = response;
-  if (headers?.code === 404) return done(null);
-  if (headers?.has('Nats-Sequence') === true) return done(valueOf(response.string()));
+  if (headers?.code === 404) return okResult(null);
+  if (headers?.has('Nats-Sequence') === true) return okResult(valueOf(response.string()));
   throw new StepError('fail', `direct get returned no message: ${headers?.status ?? 'no status'}`);
 }
 
 /** @param revision - the expected revision, or 0 for a key that was never written */
 export async function write(
-  send: Ask,
+  send: SendRequest,
   key: string,
   value: string | null,
   revision?: number,
-): Promise<Attempted> {
+): Promise<AttemptOutcome> {
   const headers = {
     ...(value === null && { 'KV-Operation': 'DEL' }),
     ...(revision !== undefined && { 'Nats-Expected-Last-Subject-Sequence': String(revision) }),
   };
   await publish(send, { subject: subjectOf(BUCKET, key), body: value ?? '', headers });
-  return done();
+  return okResult();
 }
 
 /**
@@ -42,10 +42,10 @@ export async function write(
  * revision, through an update that writes the same value again.
  */
 export async function compareAndSet(
-  send: Ask,
+  send: SendRequest,
   key: string,
   { from, to }: { readonly from: string | null; readonly to: string | null },
-): Promise<Attempted> {
+): Promise<AttemptOutcome> {
   const found = await getLastMessage(send, key);
   const [value, revision] = [valueOf(found?.text), found?.sequence ?? 0];
   if (value === from) return write(send, key, to, revision);
@@ -58,7 +58,7 @@ export async function compareAndSet(
   }
 }
 
-function getLastMessage(send: Ask, key: string): Promise<Stored | undefined> {
+function getLastMessage(send: SendRequest, key: string): Promise<StoredMessage | undefined> {
   return getFromLeader(send, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
 }
 

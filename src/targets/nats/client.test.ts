@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { startRudeServer } from '../testing/rude-server.ts';
+import { startRawServer } from '../testing/raw-server.ts';
 import { makeNatsTarget } from './index.ts';
 
 type ScriptedResponse = (socket: Socket, inbox: string) => void;
@@ -31,7 +31,7 @@ const drop: ScriptedResponse = (socket) => socket.destroy();
 /** Starts a fake NATS server that gives each request the next scripted response. */
 async function startFakeServer(...responses: readonly ScriptedResponse[]) {
   const subjects: string[] = [];
-  const server = await startRudeServer((socket) => {
+  const server = await startRawServer((socket) => {
     socket.write(`INFO ${JSON.stringify(INFO)}\r\n`);
     socket.on('data', (chunk: Buffer) => {
       if (chunk.includes('PING\r\n')) socket.write('PONG\r\n');
@@ -81,9 +81,9 @@ test('a disconnect after the response does not change the result, and the client
 });
 
 test('a write fails definitely if the server disconnects or stays silent before its greeting', async () => {
-  await using dropping = await startRudeServer((socket) => socket.destroy());
+  await using dropping = await startRawServer((socket) => socket.destroy());
   expect(await clientOf(dropping)('write', 5)).toMatchObject({ type: 'fail' });
-  await using silent = await startRudeServer(() => {});
+  await using silent = await startRawServer(() => {});
   expect(await clientOf(silent)('write', 5, 50 * MILLISECOND)).toMatchObject({ type: 'fail' });
   expect(silent.seen).toEqual([]);
 });

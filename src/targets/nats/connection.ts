@@ -10,7 +10,7 @@ export interface Request {
 }
 
 /** Sends one request within its operation's deadline. */
-export type Ask = (request: Request) => Promise<Msg>;
+export type SendRequest = (request: Request) => Promise<Msg>;
 
 /**
  * The driver leaks its socket when it times out before the server's greeting. So its own timeout is
@@ -42,7 +42,7 @@ export class Connection implements AsyncDisposable {
   }
 
   /** @throws StepError when there is no response */
-  async ask({ subject, body, headers = {}, isChange }: Request, endMs: number): Promise<Msg> {
+  async send({ subject, body, headers = {}, isChange }: Request, endMs: number): Promise<Msg> {
     const nats = await driver();
     const open = this.#open?.isClosed() === false ? this.#open : await this.#connect(endMs);
     const timeout = Math.ceil(endMs - performance.now());

@@ -14,7 +14,7 @@ import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
 import { stepwiseClient } from '../stepwise/client.ts';
 import { compareAndSet, readDirect, readFromLeader, write } from './bucket.ts';
-import { type Ask, Connection } from './connection.ts';
+import { type SendRequest, Connection } from './connection.ts';
 import { StreamProbe } from './probe.ts';
 import { dequeue, enqueue } from './queues.ts';
 import { BUCKET, QUEUES } from './streams.ts';
@@ -31,7 +31,7 @@ function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
     models: MODELS,
     connection,
     perform(call, endMs) {
-      const send: Ask = (request) => connection.ask(request, endMs);
+      const send: SendRequest = (request) => connection.send(request, endMs);
       if (call.type === 'read') return read(send, call.key);
       const { command } = call;
       if (command.type === 'put') return write(send, command.key, command.value);

@@ -17,7 +17,7 @@ describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
   });
 
   test('direct get reads a key as absent, and later reads its written value', async () => {
-    const { leader, follower } = await servers.settled();
+    const { leader, follower } = await servers.waitForLeader();
     const operate = servers.on(servers.newKey(), 'register', 'direct');
     const read = () => operate(follower, 'read');
     await eventually(async () => expect(await read()).toEqual({ type: 'ok', value: null }));
@@ -26,8 +26,8 @@ describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
   });
 
   test('a partitioned stream leader is replaced in a higher term', async () => {
-    const { leader, followers, term } = await servers.settled();
+    const { leader, followers, term } = await servers.waitForLeader();
     await using _cut = await servers.isolate(leader);
-    expect((await servers.settled(followers)).term).toBeGreaterThan(term);
+    expect((await servers.waitForLeader(followers)).term).toBeGreaterThan(term);
   });
 });

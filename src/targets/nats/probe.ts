@@ -2,10 +2,10 @@ import type { ServerInfo } from '@nats-io/transport-node';
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { StepError } from '../stepwise/client.ts';
-import { askApi, errorOf, type Reply } from './api.ts';
-import { type Ask, Connection, type Request } from './connection.ts';
+import { requestApi, toStepError, type Reply } from './api.ts';
+import { type SendRequest, Connection, type Request } from './connection.ts';
 import { BUCKET, configOf, QUEUES, type Stream } from './streams.ts';
-import { Terms } from './terms.ts';
+import { InferredTerms } from './terms.ts';
 
 const STREAM_NOT_FOUND = 10_059;
 /** The maximum number of replicas that NATS allows. */
@@ -19,7 +19,7 @@ const CREATION_PAUSE_MS = 1_000;
 export class StreamProbe {
   /** The stream whose leader is reported. Each stream has its own leader. */
   watched: Stream = BUCKET;
-  readonly #terms = new Terms();
+  readonly #terms = new InferredTerms();
   readonly #urls = new Set<string>();
   /** Streams that have had a leader. Recreating a lost stream would hide the loss. */
   readonly #seen = new Set<Stream>();
@@ -31,12 +31,12 @@ export class StreamProbe {
     this.#urls.add(url);
     const endMs = performance.now() + timeoutNs / MILLISECOND;
     await using connection = new Connection(url);
-    const send: Ask = (request) => connection.ask(request, endMs);
+    const send: SendRequest = (request) => connection.send(request, endMs);
     try {
       for (const stream of [BUCKET, QUEUES]) {
         if (!this.#seen.has(stream)) await this.#prepare(send, stream);
       }
-      const reply = await askApi(send, streamInfoRequest(this.watched));
+      const reply = await requestApi(send, streamInfoRequest(this.watched));
       requireLeader(this.watched, reply);
       const { server } = connection;
       return server === undefined
@@ -48,14 +48,14 @@ export class StreamProbe {
     }
   }
 
-  async #prepare(send: Ask, stream: Stream): Promise<void> {
-    let reply = await askApi(send, streamInfoRequest(stream));
+  async #prepare(send: SendRequest, stream: Stream): Promise<void> {
+    let reply = await requestApi(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
     if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > CREATION_PAUSE_MS) {
       this.#createdAtMs.set(stream, performance.now());
       const body = configOf(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
-      reply = await askApi(send, { subject, body, isChange: false });
+      reply = await requestApi(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
     } else if (reply.error?.err_code === STREAM_NOT_FOUND) {
       // The last creation error explains why the stream is missing.
@@ -75,7 +75,7 @@ export class StreamProbe {
       return { failure: `the stream's leader ${leader} has lost contact with this replica` };
     }
     const role = leader === server ? 'leader' : 'follower';
-    return { id: server, role, leader, version, term: this.#terms.of({ server, leader }) };
+    return { id: server, role, leader, version, term: this.#terms.observe({ server, leader }) };
   }
 }
 
@@ -85,7 +85,7 @@ function streamInfoRequest({ name }: Stream): Request {
 
 function requireLeader(stream: Stream, reply: Reply): void {
   if (reply.error !== undefined || reply.state === undefined)
-    throw errorOf(streamInfoRequest(stream), reply);
+    throw toStepError(streamInfoRequest(stream), reply);
   // A standalone server reports no leader.
   if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
     throw new StepError('fail', `the stream ${stream.name} has no leader`);

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
-import { Terms } from './terms.ts';
+import { InferredTerms } from './terms.ts';
 
 /** Each report is two letters: a server, and the leader that the server reports. */
 function termsOf(...reports: readonly string[]): number[] {
-  const terms = new Terms();
-  return reports.map((report) => terms.of({ server: report.charAt(0), leader: report.charAt(1) }));
+  const terms = new InferredTerms();
+  return reports.map((report) =>
+    terms.observe({ server: report.charAt(0), leader: report.charAt(1) }),
+  );
 }
 
 test('a deposed leader that still reports itself stays in its old term', () => {

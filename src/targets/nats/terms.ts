@@ -1,5 +1,5 @@
 /** Numbers a stream's leaders in the order observed, because NATS does not expose Raft terms. */
-export class Terms {
+export class InferredTerms {
   readonly #byLeader = new Map<string, number>();
   readonly #byServer = new Map<string, number>();
   #highest = 0;
@@ -8,7 +8,7 @@ export class Terms {
    * Returns the term of the leader that a server reports. A deposed leader retains its term while
    * it is partitioned, and gets a new one when a server that knew a later leader reports it again.
    */
-  of({ server, leader }: { readonly server: string; readonly leader: string }): number {
+  observe({ server, leader }: { readonly server: string; readonly leader: string }): number {
     const known = this.#byLeader.get(leader);
     const isNew = known === undefined || known < (this.#byServer.get(server) ?? 0);
     const term = isNew ? ++this.#highest : known;

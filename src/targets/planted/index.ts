@@ -26,7 +26,7 @@ export function makePlantedTarget({ name, promises }: PlantedStore): Target {
     }),
     resolveSettings(settings) {
       const [setting] = Object.keys(settings);
-      if (setting !== undefined) throw notForPlantedStore(name, `--set ${setting}`);
+      if (setting !== undefined) throw plantedStoreConflictError(name, `--set ${setting}`);
       return {};
     },
     async probe(url, timeoutNs) {
@@ -38,7 +38,7 @@ export function makePlantedTarget({ name, promises }: PlantedStore): Target {
   };
 }
 
-export function notForPlantedStore(name: string, what: string): UserError {
+export function plantedStoreConflictError(name: string, what: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E504',

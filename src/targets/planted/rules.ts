@@ -1,5 +1,5 @@
 /** The store's concurrency control rules. Each planted bug changes a few of them. */
-export interface Rules {
+export interface ConcurrencyRules {
   /** Whether a transaction reads the snapshot from its start, or the newest state. */
   readonly reads: 'snapshot' | 'newest';
   /** Whether writes become visible together at commit, or each immediately. */
@@ -26,7 +26,7 @@ export interface Rules {
 }
 
 /** Optimistic concurrency control over snapshots, which is strictly serializable (Kung and Robinson 1981). */
-export const CORRECT: Rules = {
+export const CORRECT_RULES: ConcurrencyRules = {
   reads: 'snapshot',
   writes: 'at-commit',
   locks: 'none',

@@ -7,7 +7,7 @@ import {
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { PLANTED_STORES } from './stores.ts';
-import { linesOf, recordPlanted } from '../../dev/testing/record-planted.ts';
+import { formatJsonLines, recordPlanted } from '../../dev/testing/record-planted.ts';
 
 const WORKLOADS = ['list-append', 'rw-transactions', 'long-fork', 'write-skew'];
 const BUGGY_STORES = [...PLANTED_STORES.values()].filter(({ anomaly }) => anomaly !== undefined);
@@ -17,7 +17,7 @@ async function runAndCheck(
   level: IsolationLevel,
 ): Promise<IsolationResult> {
   const reader = new TransactionReader();
-  expect(reader.push(Buffer.from(linesOf(await recordPlanted(run))))).toBeUndefined();
+  expect(reader.push(Buffer.from(formatJsonLines(await recordPlanted(run))))).toBeUndefined();
   const read = reader.finish();
   assert(read.ok, 'the history is complete');
   const result = judgeIsolation(read.history, level);

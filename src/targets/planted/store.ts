@@ -1,10 +1,10 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
-import type { Told } from '../../raft/client/calls.ts';
+import type { CallResponse } from '../../raft/client/calls.ts';
 import type { Operation, Transaction } from '../../raft/kv/transaction.ts';
 import type { Value } from '../../raft/kv/value.ts';
-import { operate } from '../../raft/kv/values.ts';
-import type { Rules } from './rules.ts';
+import { applyOperation } from '../../raft/kv/values.ts';
+import type { ConcurrencyRules } from './rules.ts';
 
 /** The number of revisions by which a replica lags. */
 const REPLICA_LAG = 5;
@@ -33,7 +33,7 @@ interface TxnState {
  * arise from the rules and the interleaving.
  */
 export class Store {
-  readonly #rules: Rules;
+  readonly #rules: ConcurrencyRules;
   readonly #random: Random;
   readonly #pause: () => Promise<unknown>;
   readonly #versions = new VersionStore();
@@ -42,14 +42,14 @@ export class Store {
   readonly #locks = new Map<string, Promise<void>>();
 
   /** @param pause - yields to other transactions */
-  constructor(rules: Rules, random: Random, pause: () => Promise<unknown>) {
+  constructor(rules: ConcurrencyRules, random: Random, pause: () => Promise<unknown>) {
     this.#rules = rules;
     this.#random = random;
     this.#pause = pause;
   }
 
   /** @returns undefined when the transaction aborted */
-  async transact(transaction: Transaction, session: Session): Promise<Told | undefined> {
+  async transact(transaction: Transaction, session: Session): Promise<CallResponse | undefined> {
     const { compares, success } = transaction;
     using _locks = await this.#lock(success);
     const isReadOnly = success.every(({ type }) => type === 'get');
@@ -91,7 +91,7 @@ export class Store {
     return { [Symbol.dispose]: resolve };
   }
 
-  #viewOf(replica: Rules['replica'], session: Session): TxnState['view'] {
+  #viewOf(replica: ConcurrencyRules['replica'], session: Session): TxnState['view'] {
     const versions = this.#versions;
     const { revision } = versions;
     switch (replica) {
@@ -130,8 +130,8 @@ export class Store {
     const { key } = operation;
     let value = this.#read(attempt, key, true);
     const register = { read: () => value, write: (_: string, next: Value) => (value = next) };
-    operate(register, operation);
-    if (this.#rules.repeatsAppends && this.#shouldMisbehave()) operate(register, operation);
+    applyOperation(register, operation);
+    if (this.#rules.repeatsAppends && this.#shouldMisbehave()) applyOperation(register, operation);
     if (!attempt.written.has(key)) attempt.firstWritten.set(key, value);
     attempt.written.set(key, value);
     if (this.#rules.writes === 'in-place') this.#versions.install([[key, value]]);

@@ -1,5 +1,5 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
-import { CORRECT, type Rules } from './rules.ts';
+import { CORRECT_RULES, type ConcurrencyRules } from './rules.ts';
 
 /** A store whose transactions have a weaker isolation level than it claims. */
 export interface PlantedStore {
@@ -12,10 +12,15 @@ export interface PlantedStore {
   readonly workload: string;
   readonly clientSees: string;
   readonly source: string;
-  readonly rules: Rules;
+  readonly rules: ConcurrencyRules;
 }
 
-const IN_PLACE: Rules = { ...CORRECT, reads: 'newest', writes: 'in-place', validates: 'none' };
+const IN_PLACE: ConcurrencyRules = {
+  ...CORRECT_RULES,
+  reads: 'newest',
+  writes: 'in-place',
+  validates: 'none',
+};
 
 const STORES: readonly PlantedStore[] = [
   {
@@ -43,7 +48,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: 'an intermediate state of another transaction',
     source: 'a store that caches only the first write of a transaction to a key',
-    rules: { ...CORRECT, replica: 'first-writes' },
+    rules: { ...CORRECT_RULES, replica: 'first-writes' },
   },
   {
     name: 'txn-g1c',
@@ -61,7 +66,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: "only one of a transaction's two writes",
     source: 'a store that takes a new snapshot for each read',
-    rules: { ...CORRECT, reads: 'newest', validates: 'written' },
+    rules: { ...CORRECT_RULES, reads: 'newest', validates: 'written' },
   },
   {
     name: 'txn-long-fork',
@@ -70,7 +75,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'long-fork',
     clientSees: 'two independent writes in opposite orders',
     source: "a store with two sites that receive each other's writes late",
-    rules: { ...CORRECT, replica: 'two-sites' },
+    rules: { ...CORRECT_RULES, replica: 'two-sites' },
   },
   {
     name: 'txn-g2-item',
@@ -79,7 +84,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'write-skew',
     clientSees: "two transactions that each missed the other's write",
     source: 'a store that provides only snapshot isolation',
-    rules: { ...CORRECT, validates: 'written' },
+    rules: { ...CORRECT_RULES, validates: 'written' },
   },
   {
     name: 'txn-lost-update',
@@ -88,7 +93,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'write-skew',
     clientSees: 'two transactions that read one version of a key and both wrote it',
     source: 'a store that provides only read committed',
-    rules: { ...CORRECT, reads: 'newest', validates: 'written', remembersReads: false },
+    rules: { ...CORRECT_RULES, reads: 'newest', validates: 'written', remembersReads: false },
   },
   {
     name: 'txn-dirty-update',
@@ -106,7 +111,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: "a read that misses its own transaction's write",
     source: "a store whose reads ignore the transaction's write buffer",
-    rules: { ...CORRECT, seesOwnWrites: false },
+    rules: { ...CORRECT_RULES, seesOwnWrites: false },
   },
   {
     name: 'txn-incompatible-order',
@@ -115,7 +120,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: 'two versions of a list, neither of which is a prefix of the other',
     source: 'a store that lets the last commit overwrite the whole list',
-    rules: { ...CORRECT, validates: 'none' },
+    rules: { ...CORRECT_RULES, validates: 'none' },
   },
   {
     name: 'txn-duplicates',
@@ -124,7 +129,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: 'a duplicate of an element that was appended once',
     source: 'a store that repeats some appends',
-    rules: { ...CORRECT, repeatsAppends: true },
+    rules: { ...CORRECT_RULES, repeatsAppends: true },
   },
   {
     name: 'txn-session',
@@ -133,7 +138,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: "a state from before the client's own last commit",
     source: 'a store that reads from a lagging replica',
-    rules: { ...CORRECT, replica: 'lagging' },
+    rules: { ...CORRECT_RULES, replica: 'lagging' },
   },
   {
     name: 'txn-real-time',
@@ -142,7 +147,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: "a state that lacks another client's earlier commit",
     source: "a store that reads from a replica that waits only for the client's own commits",
-    rules: { ...CORRECT, replica: 'lagging-in-session' },
+    rules: { ...CORRECT_RULES, replica: 'lagging-in-session' },
   },
   {
     name: 'txn-none',
@@ -151,7 +156,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: 'no anomaly: this is the control for the other planted stores',
     source: 'a correct store',
-    rules: CORRECT,
+    rules: CORRECT_RULES,
   },
 ];
 

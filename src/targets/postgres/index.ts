@@ -2,11 +2,11 @@ import type { IsolationLevel } from '../../../checker/index.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
 import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
-import type { Tunables } from '../sql/settings.ts';
+import type { SqlSettings } from '../sql/settings.ts';
 import {
   AFTER_LOST_COMMITS,
   CRASH_FAULTS,
-  type Documented,
+  type DocumentedGuarantee,
   type SqlSystem,
   sqlTarget,
 } from '../sql/target.ts';
@@ -16,15 +16,17 @@ import { containerNode, localNode } from './launch.ts';
 import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
-export const COMMON: Pick<SqlSystem, 'wire' | 'levels' | 'documented' | 'prepare' | 'readVersion'> =
-  {
-    wire: POSTGRES_WIRE,
-    levels: ['read-committed', 'repeatable-read', 'serializable'],
-    documented: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
-    prepare: (query, { isolation }) => setLevel(query, isolation),
-    // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
-    readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
-  };
+export const POSTGRES_DEFAULTS: Pick<
+  SqlSystem,
+  'wire' | 'levels' | 'documented' | 'prepare' | 'readVersion'
+> = {
+  wire: POSTGRES_WIRE,
+  levels: ['read-committed', 'repeatable-read', 'serializable'],
+  documented: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
+  prepare: (query, { isolation }) => setLevel(query, isolation),
+  // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
+  readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
+};
 
 /** A primary exposes commits in the order they leave its process array; a standby, in WAL order. */
 const COMMIT_ORDER: Weakness = {
@@ -37,14 +39,14 @@ export const FATAL_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
 /** Creates the PostgreSQL target: one primary without failover, plus hot standbys. */
 export function makePostgresTarget(): Target {
   return sqlTarget({
-    ...COMMON,
+    ...POSTGRES_DEFAULTS,
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
     documented(config, deployment) {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1
-        ? { ...COMMON.documented(config, deployment), weaknesses }
+        ? { ...POSTGRES_DEFAULTS.documented(config, deployment), weaknesses }
         : { ...guaranteeWithStandbys(config), weaknesses: [COMMIT_ORDER, ...weaknesses] };
     },
     prepare: async (query, { isolation }) =>
@@ -61,7 +63,7 @@ export function makePostgresTarget(): Target {
 /** CockroachDB documents linearizable keys and serializability, but not strict serializability. */
 export function makeCockroachTarget(): Target {
   return sqlTarget({
-    ...COMMON,
+    ...POSTGRES_DEFAULTS,
     name: 'cockroachdb',
     portDefault: 26_257,
     async readVersion(query) {
@@ -79,7 +81,7 @@ export function makeCockroachTarget(): Target {
 /** Creates the YugabyteDB target, which uses the YSQL interface. */
 export function makeYugabyteTarget(): Target {
   return sqlTarget({
-    ...COMMON,
+    ...POSTGRES_DEFAULTS,
     name: 'yugabytedb',
     portDefault: 5433,
     async prepare(query, { isolation }) {
@@ -103,7 +105,7 @@ function levelOnStandby(level: SqlLevel): SqlLevel {
   return level === 'serializable' ? 'repeatable-read' : level;
 }
 
-function guaranteeWithStandbys(config: Tunables): Documented {
+function guaranteeWithStandbys(config: SqlSettings): DocumentedGuarantee {
   return {
     isolation: toIsolationLevel(levelOnStandby(config.isolation)),
     weaker: {

@@ -1,5 +1,5 @@
 import { usageError } from '../../lib/failure-message.ts';
-import { type Query, spelled, type SqlLevel } from '../sql/wire.ts';
+import { type Query, levelToSql, type SqlLevel } from '../sql/wire.ts';
 import { POSTGRES_WIRE } from './wire.ts';
 
 /** Describes how to read the effective isolation level of a system that may substitute another. */
@@ -38,7 +38,7 @@ export const YUGABYTE_LEVELS: LevelSource = {
 const UNDEFINED_NAME: ReadonlySet<string> = new Set(['42883', '42704']);
 
 export async function setLevel(query: Query, level: SqlLevel): Promise<undefined> {
-  await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${spelled(level)}`);
+  await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`);
 }
 
 /** @throws UserError (`usage`, GONG-E570) when the server would run transactions at another level */
@@ -66,7 +66,7 @@ async function readLevel(query: Query, queries: readonly string[]): Promise<stri
     try {
       return (await query(sql)).value?.toLowerCase().replace(' ', '-');
     } catch (error) {
-      if (!UNDEFINED_NAME.has(POSTGRES_WIRE.errorOf(error)?.code ?? '')) throw error;
+      if (!UNDEFINED_NAME.has(POSTGRES_WIRE.classifyError(error)?.code ?? '')) throw error;
     } finally {
       await query('ROLLBACK');
     }

@@ -3,9 +3,9 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { Place } from '../relay/tcp.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 import { requireServer } from '../sql/program.ts';
-import { OWN_NAME, type Tunables } from '../sql/settings.ts';
+import { DEFAULT_LOGIN_NAME, type SqlSettings } from '../sql/settings.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -27,7 +27,7 @@ export const SERVER_OPTIONS = {
 };
 
 /** The location of `postgres`, `initdb` and `pg_basebackup`. */
-export interface Programs {
+export interface PostgresPrograms {
   /** Empty when the programs are in PATH. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
@@ -38,26 +38,26 @@ export interface Programs {
 }
 
 /** The argument of `wrapper.ts`. */
-export interface KeptPostgres {
-  readonly programs: Programs;
+export interface PostgresLaunch {
+  readonly programs: PostgresPrograms;
   /** The user that runs the programs if the wrapper runs as root. */
   readonly user: string;
   readonly dataDir: string;
   readonly args: readonly string[];
   /** A standby's connection string for the primary. Undefined on the primary. */
   readonly primary: string | undefined;
-  readonly server: Place;
+  readonly server: TcpAddress;
   /** The address at which connections arrive from a link. */
-  readonly behindLinks: Place;
+  readonly behindLinks: TcpAddress;
 }
 
 /** Returns the command of a node on this machine. */
-export function localNode(request: LaunchRequest, config: Tunables): LaunchSpec {
+export function localNode(request: LaunchRequest, config: SqlSettings): LaunchSpec {
   const node = describeNode(request, config);
   const { file, env, root } = requireServer('postgres', request.version);
   // PATH often has links to only some of the programs.
   const folder = path.dirname(root === undefined ? realpathSync(file) : file);
-  const launch: KeptPostgres = { ...node, programs: { folder, env, root }, user: 'nobody' };
+  const launch: PostgresLaunch = { ...node, programs: { folder, env, root }, user: 'nobody' };
   // Each backend calls setsid, which detaches it from the process group.
   return {
     command: process.execPath,
@@ -68,20 +68,21 @@ export function localNode(request: LaunchRequest, config: Tunables): LaunchSpec 
 }
 
 /** Returns the command of a node in the `postgres` image. */
-export function containerNode(request: LaunchRequest, config: Tunables): LaunchSpec {
+export function containerNode(request: LaunchRequest, config: SqlSettings): LaunchSpec {
   const programs = { folder: '', env: {} };
-  const launch: KeptPostgres = { ...describeNode(request, config), programs, user: 'postgres' };
+  const launch: PostgresLaunch = { ...describeNode(request, config), programs, user: 'postgres' };
   return { command: 'node', args: ['/gong/postgres-keeper.mjs', JSON.stringify(launch)], env: {} };
 }
 
 function describeNode(
   request: LaunchRequest,
-  config: Tunables,
-): Omit<KeptPostgres, 'programs' | 'user'> {
+  config: SqlSettings,
+): Omit<PostgresLaunch, 'programs' | 'user'> {
   const { node, dataDir, host, clientPort, peerPort, peers, initial } = request;
   const link = peers.find(({ id }) => id === initial[0]);
   const primary =
-    link && `host=${link.host} port=${link.port} user=${OWN_NAME} application_name=${node}`;
+    link &&
+    `host=${link.host} port=${link.port} user=${DEFAULT_LOGIN_NAME} application_name=${node}`;
   const options = {
     listen_addresses: host,
     port: clientPort,

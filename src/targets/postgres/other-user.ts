@@ -10,17 +10,17 @@ import {
   rmSync,
 } from 'node:fs';
 import path from 'node:path';
-import type { StepsOptions } from '../sql/steps.ts';
-import type { Programs } from './launch.ts';
+import type { ProgramRunnerOptions } from '../sql/steps.ts';
+import type { PostgresPrograms } from './launch.ts';
 
 /** The id of the user nobody on Linux. */
 const NOBODY = 65_534;
 
 /** The process options for PostgreSQL's programs, and the paths that their user can access. */
-export interface Access {
-  readonly programs: Programs;
+export interface UserAccess {
+  readonly programs: PostgresPrograms;
   readonly home: string;
-  readonly options: Pick<StepsOptions, 'uid' | 'gid' | 'descriptors'>;
+  readonly options: Pick<ProgramRunnerOptions, 'uid' | 'gid' | 'descriptors'>;
 }
 
 /**
@@ -28,7 +28,11 @@ export interface Access {
  * cannot enter root's directories, whose permissions must not change. So it gets `home` as an open
  * descriptor, and a copy of any fetched programs.
  */
-export async function accessFor(user: string, programs: Programs, home: string): Promise<Access> {
+export async function prepareUserAccess(
+  user: string,
+  programs: PostgresPrograms,
+  home: string,
+): Promise<UserAccess> {
   if (process.getuid?.() !== 0) return { programs, home, options: {} };
   const accounts = readFileSync('/etc/passwd', 'utf8').split('\n');
   const fields = accounts.find((line) => line.startsWith(`${user}:`))?.split(':');
@@ -43,12 +47,12 @@ export async function accessFor(user: string, programs: Programs, home: string):
 }
 
 /** Copies the programs, which locate their files by real path and cannot use a descriptor. */
-async function copyToAccessiblePath(programs: Programs): Promise<Programs> {
+async function copyToAccessiblePath(programs: PostgresPrograms): Promise<PostgresPrograms> {
   const { root, folder, env, moreFolders = [] } = programs;
   if (root === undefined) return programs;
   // TMPDIR may be private too, so use /tmp.
   const copy = mkdtempSync('/tmp/gong-postgres-');
-  await removeAtEnd(copy);
+  await removeOnExit(copy);
   const directories = ['lib', 'usr/lib', 'usr/share/postgresql', ...moreFolders].filter(
     (directory) => existsSync(path.join(root, directory)),
   );
@@ -66,7 +70,7 @@ async function copyToAccessiblePath(programs: Programs): Promise<Programs> {
 }
 
 /** Removes a directory when this process exits. After SIGKILL, a detached shell does it. */
-export async function removeAtEnd(folder: string): Promise<void> {
+export async function removeOnExit(folder: string): Promise<void> {
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const shell = spawn('sh', ['-c', '(read -r _ <&3; rm -rf -- "$1") &', 'sh', folder], {
     detached: true,

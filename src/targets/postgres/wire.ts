@@ -35,7 +35,7 @@ export const POSTGRES_WIRE: Wire = {
   upsert: `${INSERT} excluded.v`,
   append: `${INSERT} ${TABLE}.v || excluded.v`,
   loadDriver: () => (driver ??= import('pg').then((pg) => createLogIn(pg.Client))),
-  errorOf(error) {
+  classifyError(error) {
     if (error === NO_PASSWORD) return { code: '28P01', kind: 'denied' };
     // Socket errors also have a code, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;

@@ -3,20 +3,20 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { open, relay } from '../relay/tcp.ts';
-import { OWN_NAME } from '../sql/settings.ts';
-import { Steps } from '../sql/steps.ts';
-import type { KeptPostgres } from './launch.ts';
-import { accessFor } from './other-user.ts';
+import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
+import { ProgramRunner } from '../sql/steps.ts';
+import type { PostgresLaunch } from './launch.ts';
+import { prepareUserAccess } from './other-user.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as KeptPostgres;
+const launch = JSON.parse(process.argv[2] ?? '') as PostgresLaunch;
 const home = path.join(launch.dataDir, 'postgres');
 mkdirSync(home, { recursive: true });
-const access = await accessFor(launch.user, launch.programs, home);
+const access = await prepareUserAccess(launch.user, launch.programs, home);
 // PGPORT, PGSSLMODE and the like are meant for the user's own servers.
 const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('PG'));
-const steps = new Steps({
+const steps = new ProgramRunner({
   ...access.options,
   cwd: '/',
   env: { ...Object.fromEntries(inherited), ...access.programs.env, LC_ALL: 'C', TZ: 'GMT' },
@@ -45,16 +45,18 @@ process.exit(
 /** Only an unprivileged user may log in, because a superuser could run commands on this machine. */
 async function createPrimary(): Promise<void> {
   const flags = ['--username=postgres', '--auth=reject', '--encoding=UTF8', '--no-sync'];
-  await steps.must(program('initdb'), [...inDraft, ...flags]);
-  const rules = [OWN_NAME, 'replication'].map((what) => `host ${what} ${OWN_NAME} all trust\n`);
+  await steps.runOrExit(program('initdb'), [...inDraft, ...flags]);
+  const rules = [DEFAULT_LOGIN_NAME, 'replication'].map(
+    (what) => `host ${what} ${DEFAULT_LOGIN_NAME} all trust\n`,
+  );
   writeFileSync(path.join(draft, 'pg_hba.conf'), rules.join(''));
-  await steps.must(
+  await steps.runOrExit(
     program('postgres'),
     ['--single', ...inDraft, '-F', '-c', 'exit_on_error=on', 'postgres'],
-    `CREATE ROLE ${OWN_NAME} LOGIN REPLICATION\nCREATE DATABASE ${OWN_NAME} OWNER ${OWN_NAME}\n`,
+    `CREATE ROLE ${DEFAULT_LOGIN_NAME} LOGIN REPLICATION\nCREATE DATABASE ${DEFAULT_LOGIN_NAME} OWNER ${DEFAULT_LOGIN_NAME}\n`,
   );
   // Sync the initial state, so that a disk fault cannot lose it.
-  await steps.must(program('initdb'), [...inDraft, '--sync-only']);
+  await steps.runOrExit(program('initdb'), [...inDraft, '--sync-only']);
 }
 
 /** Takes a base backup of the primary, retrying until the primary is up. */

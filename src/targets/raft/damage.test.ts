@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { withDamage } from '../../clusters/damage.ts';
 import { launchDockerCluster } from '../../clusters/docker/launch.ts';
-import { hasEngine } from '../../dev/testing/engine-here.ts';
+import { hasEngine } from '../../dev/testing/local-engine.ts';
 import { launchLocalCluster } from '../../clusters/local/launch.ts';
 import type { Cluster, UnexpectedExit } from '../../contracts/cluster.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';

@@ -1,8 +1,8 @@
 import type { DataFile } from '../../contracts/cluster.ts';
 import type { Damage, DamageKind, StoredFiles } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { positionOf } from '../../raft/driver/snapshot-format.ts';
-import { batchAt, firstBatchOf } from '../../raft/driver/wal-segments.ts';
+import { parseSnapshotName } from '../../raft/driver/snapshot-format.ts';
+import { batchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
 
 /** This many bytes contain a segment's first two batches, unless they are very large. */
 const SEGMENT_PREFIX_BYTES = 64 * 1024;
@@ -43,7 +43,7 @@ export async function chooseDamage(
 function listSegments(files: readonly DataFile[]): readonly Segment[] {
   return files
     .flatMap(({ path }) => {
-      const first = firstBatchOf(path);
+      const first = parseSegmentName(path);
       return first === undefined ? [] : [{ path, first }];
     })
     .toSorted((a, b) => b.first - a.first);
@@ -67,7 +67,7 @@ async function chooseBatchByte(
 function chooseSnapshotByte(files: readonly DataFile[]): Damage | undefined {
   const [newest] = files
     .flatMap(({ path, bytes }) => {
-      const index = positionOf(path)?.index;
+      const index = parseSnapshotName(path)?.index;
       return index === undefined ? [] : [{ path, bytes, index }];
     })
     .toSorted((a, b) => b.index - a.index);

@@ -1,7 +1,7 @@
 import type net from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
-import { answerText, type RudeServer, startRudeServer } from '../testing/rude-server.ts';
+import { httpResponse, type RawServer, startRawServer } from '../testing/raw-server.ts';
 import { connectTo } from './client.ts';
 
 const SECOND = 1_000_000_000;
@@ -13,8 +13,8 @@ const READ: Invocation = { f: 'read', key: 'k', value: null };
 const OK = '{"value":"5","applied":true}';
 const HEAD = 'HTTP/1.1 200 OK\r\ncontent-length: 28\r\n\r\n';
 
-async function serve(handle: (socket: net.Socket) => void): Promise<RudeServer> {
-  const server = await startRudeServer(handle);
+async function serve(handle: (socket: net.Socket) => void): Promise<RawServer> {
+  const server = await startRawServer(handle);
   onTestFinished(() => server[Symbol.asyncDispose]());
   return server;
 }
@@ -74,7 +74,7 @@ describe.each([
     const sockets: net.Socket[] = [];
     const server = await serve((socket) => {
       sockets.push(socket);
-      socket.on('data', () => socket.write(answerText(200, OK)));
+      socket.on('data', () => socket.write(httpResponse(200, OK)));
     });
     await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
     expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok' });
@@ -95,12 +95,12 @@ describe.each([
 test('a response that is complete before the disconnect counts as ok', async () => {
   for (const cut of [drop, end]) {
     const server = await serve(
-      onRequest((socket) => socket.write(answerText(200, OK), () => cut(socket))),
+      onRequest((socket) => socket.write(httpResponse(200, OK), () => cut(socket))),
     );
     expect(await write(server.url)).toMatchObject({ type: 'ok', value: 5 });
   }
   const closing = await serve(
-    onRequest((socket) => socket.end(answerText(200, OK, 'connection: close\r\n'))),
+    onRequest((socket) => socket.end(httpResponse(200, OK, 'connection: close\r\n'))),
   );
   await using client = connectTo(closing.url, { ...AS_REGISTER, readMode: 'linearizable' });
   for (let i = 0; i < 3; i++) {
@@ -114,7 +114,7 @@ test('a second response to one request is discarded', async () => {
   const server = await serve(
     onRequest((socket) => {
       const fresh = `{"value":"${++requestCount}"}`;
-      socket.write(answerText(200, fresh) + answerText(200, '{"value":"99"}'));
+      socket.write(httpResponse(200, fresh) + httpResponse(200, '{"value":"99"}'));
     }),
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
@@ -128,12 +128,12 @@ test('a second response to one request is discarded', async () => {
 });
 
 test('a surplus response that finishes during the next request is not taken as its response', async () => {
-  const surplus = answerText(200, '{"value":"99"}');
+  const surplus = httpResponse(200, '{"value":"99"}');
   let requestCount = 0;
   const server = await serve(
     onRequest((socket) => {
       const [begin, end] = [surplus.slice(0, 14), surplus.slice(14)];
-      socket.write(++requestCount === 1 ? `${answerText(200, '{"value":"1"}')}${begin}` : end);
+      socket.write(++requestCount === 1 ? `${httpResponse(200, '{"value":"1"}')}${begin}` : end);
     }),
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
@@ -147,8 +147,8 @@ test('a response that arrives after the deadline is not used for the next operat
     onRequest((socket) => {
       if (held.length === 0) held.push(socket);
       else {
-        held[0]?.write(answerText(200, '{"value":"99"}'));
-        socket.write(answerText(200, '{"value":"5"}'));
+        held[0]?.write(httpResponse(200, '{"value":"99"}'));
+        socket.write(httpResponse(200, '{"value":"5"}'));
       }
     }),
   );
@@ -161,7 +161,7 @@ test('the client does not retry after any status, including redirects, 421 and 5
   for (const status of [301, 307, 308, 408, 421, 425, 429, 503]) {
     const server = await serve(
       onRequest((socket) =>
-        socket.write(answerText(status, '{}', `location: /\r\nretry-after: 0\r\n`)),
+        socket.write(httpResponse(status, '{}', `location: /\r\nretry-after: 0\r\n`)),
       ),
     );
     expect(await write(server.url), `${status}`).toMatchObject({ type: 'info' });

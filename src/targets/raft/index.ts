@@ -11,19 +11,24 @@ import type {
   TargetVersions,
 } from '../../contracts/target.ts';
 import {
-  parseTunables,
-  remarksOn,
+  parseNodeSettings,
+  settingWarnings,
   resolveSettings,
   RUNTIME_FLAGS,
 } from '../../raft/node/config.ts';
-import { callOf, FUNCTIONS_KNOWN, hasReads, MODELS_KNOWN } from '../../raft/client/calls.ts';
+import {
+  toStoreCall,
+  SUPPORTED_FUNCTIONS,
+  hasReads,
+  SUPPORTED_MODELS,
+} from '../../raft/client/calls.ts';
 import { parseJsonObject } from '../responses.ts';
 import { connectTo } from './client.ts';
 import { raftAdmin } from './admin.ts';
 import { chooseDamage } from './damage.ts';
 import { Connection } from '../http/connection.ts';
 import { readMetric } from '../http/metrics.ts';
-import { httpOf } from './requests.ts';
+import { toHttpRequest } from './requests.ts';
 
 const PRODUCTION_ENTRY = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
@@ -50,14 +55,14 @@ export function makeRaftTarget(
   const versions: TargetVersions = {
     async prepare(commit, options) {
       if (commit === CURRENT_VERSION) return;
-      const { programOfCommit } = await import('../install/commit.ts');
-      built.set(commit, await programOfCommit({ entry, commit }, options));
+      const { buildProgramAtCommit } = await import('../install/commit.ts');
+      built.set(commit, await buildProgramAtCommit({ entry, commit }, options));
     },
   };
   return {
     name: 'raft',
     readModes: ['linearizable', 'lease', 'stale'],
-    functions: FUNCTIONS_KNOWN,
+    functions: SUPPORTED_FUNCTIONS,
     hasLeader: true,
     hasSessions: true,
     promises: ({ readMode, model = 'register' }) =>
@@ -74,21 +79,21 @@ export function makeRaftTarget(
     }),
     ...(entry === PRODUCTION_ENTRY ? { container: CONTAINER_LAUNCH, versions } : {}),
     resolveSettings,
-    remarks: (settings) => remarksOn(parseTunables(settings)),
-    electionTimeoutNsMax: (settings) => parseTunables(settings).electionTimeout.maxNs,
+    settingWarnings: (settings) => settingWarnings(parseNodeSettings(settings)),
+    electionTimeoutNsMax: (settings) => parseNodeSettings(settings).electionTimeout.maxNs,
     probe,
     serverVersion,
     admin: raftAdmin,
     damage: chooseDamage,
     connect: connectTo,
-    requests: { requestOf },
+    requests: { buildRequest },
     logSyncs: (url, timeoutNs) => readMetric(url, 'gong_raft_fsync_seconds_count', timeoutNs),
   };
 }
 
-const requestOf: TargetRequests['requestOf'] = (invocation, { readMode, model }) => {
-  const call = callOf(model, invocation);
-  return call === undefined ? undefined : httpOf(call, { readMode, stamp: undefined });
+const buildRequest: TargetRequests['buildRequest'] = (invocation, { readMode, model }) => {
+  const call = toStoreCall(model, invocation);
+  return call === undefined ? undefined : toHttpRequest(call, { readMode, stamp: undefined });
 };
 
 /** The raft image contains Node and the bundled production node. */
@@ -135,10 +140,10 @@ function membershipFlags({ node, peers, initial }: LaunchRequest): readonly stri
 
 function promises(readMode: string): ConsistencyPromise {
   // Lease reads are linearizable too, as long as clock drift stays within raft.leaseDrift.
-  if (readMode !== 'stale') return { consistency: 'linearizable', models: MODELS_KNOWN };
+  if (readMode !== 'stale') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
   return {
     consistency: 'weaker',
-    models: MODELS_KNOWN,
+    models: SUPPORTED_MODELS,
     allows: ['stale-read'],
     note: 'a node serves reads from its local state, however stale',
   };

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { launchDockerCluster } from '../../clusters/docker/launch.ts';
-import { hasEngine } from '../../dev/testing/engine-here.ts';
+import { hasEngine } from '../../dev/testing/local-engine.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';

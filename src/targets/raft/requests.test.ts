@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
-import { callOf } from '../../raft/client/calls.ts';
-import { httpOf } from './requests.ts';
+import { toStoreCall } from '../../raft/client/calls.ts';
+import { toHttpRequest } from './requests.ts';
 
 function formatRequest(model: string, f: string, value: Json = null): string {
-  const call = callOf(model, { f, key: 'a/b', value });
+  const call = toStoreCall(model, { f, key: 'a/b', value });
   if (call === undefined) throw new Error(`${model} does not support ${f}`);
-  const { method, path, body } = httpOf(call, { readMode: 'stale', stamp: undefined });
+  const { method, path, body } = toHttpRequest(call, { readMode: 'stale', stamp: undefined });
   return [method, path, ...(body === undefined ? [] : [body])].join(' ');
 }
 
@@ -46,10 +46,10 @@ test.each<[string, string, Json, string]>([
 test('a session write carries its sequence number and acknowledges all earlier responses', () => {
   const command = { type: 'delete', key: 'k' } as const;
   const call = { type: 'command', command } as const;
-  const { headers } = httpOf(call, { readMode: 'stale', stamp: { id: 12, sequence: 3 } });
+  const { headers } = toHttpRequest(call, { readMode: 'stale', stamp: { id: 12, sequence: 3 } });
   expect(headers).toEqual({ 'gong-session': '12/3/3' });
   const opening = { type: 'command', command: { type: 'open-session', expiryMs: 1 } } as const;
-  expect(httpOf(opening, { readMode: 'stale', stamp: undefined })).toEqual({
+  expect(toHttpRequest(opening, { readMode: 'stale', stamp: undefined })).toEqual({
     method: 'POST',
     path: '/sessions',
   });

@@ -9,7 +9,7 @@ type Command = Extract<Call, { type: 'command' }>['command'];
 const READ_ROUTES = { value: 'kv', set: 'set', queue: 'queue', lock: 'lock' } as const;
 
 /** Converts a call to a request of the node's HTTP API. */
-export function httpOf(
+export function toHttpRequest(
   call: Call,
   { readMode, stamp }: { readonly readMode: string; readonly stamp: SessionStamp | undefined },
 ): HttpRequest {

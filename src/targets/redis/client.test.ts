@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { type RudeServer, startAnswering } from '../testing/rude-server.ts';
+import { type RawServer, startScriptedRawServer } from '../testing/raw-server.ts';
 import { makeRedisTarget } from './index.ts';
 import { readReply } from './reply.ts';
 
@@ -11,9 +11,9 @@ const READ: Invocation = { f: 'read', key: 'k', value: null };
 const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 
 async function startScriptedServer(
-  ...responses: Parameters<typeof startAnswering>[0]
-): Promise<RudeServer> {
-  const server = await startAnswering(responses);
+  ...responses: Parameters<typeof startScriptedRawServer>[0]
+): Promise<RawServer> {
+  const server = await startScriptedRawServer(responses);
   onTestFinished(() => server[Symbol.asyncDispose]());
   return server;
 }

@@ -1,13 +1,13 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { callOf } from '../../raft/client/calls.ts';
-import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { toStoreCall } from '../../raft/client/calls.ts';
+import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import type { Exchange } from '../tcp/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
-import { commandOf, MODELS } from './commands.ts';
+import { toRedisCommand, MODELS } from './commands.ts';
 import { Connection, countdown } from './connection.ts';
-import { isRefusal, type Reply } from './reply.ts';
+import { isErrorReply, type Reply } from './reply.ts';
 
 const TARGET = { target: 'redis', code: 'GONG-E405', models: MODELS };
 
@@ -20,8 +20,8 @@ export function connectTo(
   const connection = new Connection(url);
   return {
     async invoke(invocation, deadlineNs) {
-      const call = MODELS.includes(model) ? callOf(model, invocation) : undefined;
-      const command = call === undefined ? undefined : commandOf(call, readMode);
+      const call = MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
+      const command = call === undefined ? undefined : toRedisCommand(call, readMode);
       if (call === undefined || command === undefined)
         throw unsupportedOperationError(invocation, model, TARGET);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
@@ -32,7 +32,7 @@ export function connectTo(
         // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };
       }
-      return completionAs(model, invocation, attempted);
+      return outcomeToCompletion(model, invocation, attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
   };
@@ -49,17 +49,17 @@ async function waitForReplicas(
   const waited = await connection.exchange(['WAIT', String(replicas), String(timeoutMs)], leftNs);
   if (waited.type !== 'reply') return `WAIT: ${waited.error}`;
   const { reply } = waited;
-  if (isRefusal(reply)) return `WAIT: ${reply.refusal}`;
+  if (isErrorReply(reply)) return `WAIT: ${reply.refusal}`;
   if (typeof reply === 'number' && reply >= replicas) return undefined;
   return `WAIT: ${JSON.stringify(reply)} of ${replicas} replicas confirmed`;
 }
 
 /** @param isCompared - whether the reply is the result of a compare-and-set */
-function toAttempted(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
+function toAttempted(exchange: Exchange<Reply>, isCompared: boolean): AttemptOutcome {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
-  if (isRefusal(reply)) {
+  if (isErrorReply(reply)) {
     const { refusal: error } = reply;
     return { type: isDefinite(error) ? 'refused' : 'unknown', error };
   }

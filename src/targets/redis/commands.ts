@@ -36,7 +36,7 @@ return 1`;
  *
  * @param readMode - `primary` or `any`
  */
-export function commandOf(call: Call, readMode: string): readonly string[] | undefined {
+export function toRedisCommand(call: Call, readMode: string): readonly string[] | undefined {
   if (call.type === 'read') {
     if (call.of !== 'value') return undefined;
     // PERSIST is a no-op here, but it counts as a write, so a replica rejects the command.

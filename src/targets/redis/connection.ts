@@ -1,6 +1,6 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import { type Exchange, FramedConnection } from '../tcp/connection.ts';
-import { commandText, readReply, type Reply } from './reply.ts';
+import { encodeCommand, readReply, type Reply } from './reply.ts';
 
 /** Starts a timeout that several commands share. The result returns the remaining nanoseconds. */
 export function countdown(limitNs: number): () => number {
@@ -17,6 +17,6 @@ export class Connection extends FramedConnection<Reply> {
 
   /** Sends one command without retrying. Never rejects. @param deadlineNs - relative to now */
   exchange(args: readonly string[], deadlineNs: number): Promise<Exchange<Reply>> {
-    return this.send(commandText(args), deadlineNs);
+    return this.send(encodeCommand(args), deadlineNs);
   }
 }

@@ -8,12 +8,12 @@ import { debianVersions } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { FUNCTIONS } from './commands.ts';
 import {
-  announcedBy,
+  announcedAddress,
   FATAL_PATTERNS,
-  IN_CONTAINER,
-  onThisMachine,
+  CONTAINER_OPTIONS,
+  localOptions,
   redisNode,
-  type RedisNodeParts,
+  type RedisNodeOptions,
 } from './launch.ts';
 import { Prober } from './probe.ts';
 import { promises } from './promises.ts';
@@ -29,8 +29,8 @@ export function makeRedisTarget(
   const config = redisSettings(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;
   const prober = new Prober();
-  const launch = (request: LaunchRequest, setup: RedisNodeParts): LaunchSpec => {
-    if (hasFailover) prober.add(request.node, announcedBy(request, request.node));
+  const launch = (request: LaunchRequest, setup: RedisNodeOptions): LaunchSpec => {
+    if (hasFailover) prober.add(request.node, announcedAddress(request, request.node));
     return redisNode(request, setup, flavor);
   };
   return {
@@ -50,14 +50,14 @@ export function makeRedisTarget(
     },
     promises: (context) => promises(flavor, context),
     readServerSettings: (request) => readServerSettings(flavor, request),
-    launch: (request) => launch(request, onThisMachine(flavor, request)),
+    launch: (request) => launch(request, localOptions(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {
         ...debianVersions('redis'),
         whyNoDowngrade:
           'Redis 7.0 cannot read the snapshots of 8.0, either from disk or from a primary',
       },
-      container: { image: 'redis', launch: (request) => launch(request, IN_CONTAINER) },
+      container: { image: 'redis', launch: (request) => launch(request, CONTAINER_OPTIONS) },
     }),
     resolveSettings: redisSettings(flavor).resolve,
     ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(config) }),

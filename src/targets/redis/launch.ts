@@ -4,12 +4,12 @@ import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
-import { addressesOf, type RelayPlan } from '../relay/announced.ts';
-import type { KeptProgram } from '../relay/run-to-end.ts';
-import type { Place } from '../relay/tcp.ts';
+import { planAddresses, type RelayPlan } from '../relay/announced.ts';
+import type { WrappedProgram } from '../relay/run-and-exit.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 import { roleNames } from '../roles.ts';
-import { rolesOf, sentinelConfig, SHORTEN_WAITS, wordsOf } from './sentinel.ts';
-import { type Flavor, redisSettings, type RedisTunables } from './settings.ts';
+import { rolesOf, sentinelConfig, SHORTEN_TIMERS_COMMAND, formatHostPort } from './sentinel.ts';
+import { type Flavor, redisSettings, type RedisSettings } from './settings.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -17,11 +17,11 @@ const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
 
 /** The argument of `wrapper.ts`. */
-export interface KeptRedis extends KeptProgram {
+export interface RedisLaunch extends WrappedProgram {
   /** The address on which the server serves clients. */
-  readonly server: Place;
+  readonly server: TcpAddress;
   /** The address at which connections arrive from a link, since Redis has no separate peer port. */
-  readonly behindLinks: Place;
+  readonly behindLinks: TcpAddress;
   /** Needed when nodes on one machine advertise their addresses to each other. */
   readonly relay?: RelayPlan | undefined;
   /** Written only at the first start, because Redis records failovers in this file. */
@@ -30,7 +30,7 @@ export interface KeptRedis extends KeptProgram {
   readonly setup?: readonly string[];
 }
 
-export interface RedisNodeParts {
+export interface RedisNodeOptions {
   readonly program: Pick<FoundProgram, 'file' | 'env'>;
   /** The command that runs `wrapper.ts`. */
   readonly wrapper: readonly [command: string, program: string];
@@ -38,7 +38,7 @@ export interface RedisNodeParts {
   readonly args?: readonly string[];
 }
 
-export const IN_CONTAINER: RedisNodeParts = {
+export const CONTAINER_OPTIONS: RedisNodeOptions = {
   program: { file: 'redis-server', env: {} },
   wrapper: ['node', '/gong/redis-keeper.mjs'],
   // Clients connect from outside the container, through a port published only on loopback.
@@ -46,7 +46,7 @@ export const IN_CONTAINER: RedisNodeParts = {
 };
 
 /** @throws UserError when the program is not installed */
-export function onThisMachine(program: string, { version }: LaunchRequest): RedisNodeParts {
+export function localOptions(program: string, { version }: LaunchRequest): RedisNodeOptions {
   return { program: requireProgram(program, version), wrapper: [process.execPath, WRAPPER_PATH] };
 }
 
@@ -57,7 +57,7 @@ export function onThisMachine(program: string, { version }: LaunchRequest): Redi
  */
 export function redisNode(
   request: LaunchRequest,
-  { program, wrapper, args = [] }: RedisNodeParts,
+  { program, wrapper, args = [] }: RedisNodeOptions,
   flavor: Flavor = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
@@ -67,7 +67,7 @@ export function redisNode(
     parsed.sentinels > 0
       ? withFailover(request, parsed)
       : { args: [...serverArgs(parsed), ...(flavor === 'redlock' ? [] : replicaArgs(request))] };
-  const launch: KeptRedis = {
+  const launch: RedisLaunch = {
     ...own,
     command: program.file,
     args: [
@@ -83,39 +83,41 @@ export function redisNode(
 }
 
 /** Returns a node's advertised address, which routes every caller through its own link. */
-export function announcedBy(request: LaunchRequest, node: string): Place {
+export function announcedAddress(request: LaunchRequest, node: string): TcpAddress {
   const { peers, host, peerPort: port } = request;
   return (
-    addressesOf(request)?.announcedBy(node) ?? peers.find(({ id }) => id === node) ?? { host, port }
+    planAddresses(request)?.announcedAddress(node) ??
+    peers.find(({ id }) => id === node) ?? { host, port }
   );
 }
 
 function withFailover(
   request: LaunchRequest,
-  parsed: RedisTunables,
-): Pick<KeptRedis, 'args' | 'relay' | 'config' | 'setup'> {
+  parsed: RedisSettings,
+): Pick<RedisLaunch, 'args' | 'relay' | 'config' | 'setup'> {
   const { node, initial, dataDir, host, clientPort } = request;
   const roles = roleNames(rolesOf(parsed), request);
-  const addresses = addressesOf(request);
+  const addresses = planAddresses(request);
   const relay = addresses?.planFor({ host, port: clientPort });
-  const source = addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceOf(node)];
+  const source =
+    addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceAddress(node)];
   const file = path.resolve(dataDir, 'node.conf');
-  const own = announcedBy(request, node);
-  const primary = announcedBy(request, defined(initial[0], 'a cluster has at least one node'));
+  const own = announcedAddress(request, node);
+  const primary = announcedAddress(request, defined(initial[0], 'a cluster has at least one node'));
   if (roles[node] === 'server') {
-    const lines = node === initial[0] ? [] : [`replicaof ${wordsOf(primary)}`];
+    const lines = node === initial[0] ? [] : [`replicaof ${formatHostPort(primary)}`];
     const announce = flags({ 'replica-announce-ip': own.host, 'replica-announce-port': own.port });
     const args = [file, ...serverArgs(parsed), ...announce, ...source];
     return { args, relay, config: { file, lines } };
   }
-  const others = (role: string): readonly Place[] =>
+  const others = (role: string): readonly TcpAddress[] =>
     initial
       .slice(1)
       .filter((one) => one !== node && roles[one] === role)
-      .map((one) => announcedBy(request, one));
+      .map((one) => announcedAddress(request, one));
   const watched = { own, primary, replicas: others('server'), otherSentinels: others('sentinel') };
   const config = { file, lines: sentinelConfig(watched, parsed) };
-  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_WAITS };
+  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_TIMERS_COMMAND };
 }
 
 function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {
@@ -123,7 +125,7 @@ function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {
   return primary === undefined ? [] : ['--replicaof', primary.host, String(primary.port)];
 }
 
-function serverArgs({ fsync, minReplicas }: RedisTunables): readonly string[] {
+function serverArgs({ fsync, minReplicas }: RedisSettings): readonly string[] {
   return flags({
     save: '',
     appendonly: fsync === 'never' ? 'no' : 'yes',
@@ -140,7 +142,7 @@ function flags(values: Readonly<Record<string, string | number>>): readonly stri
 
 function requireReplicas(
   flavor: Flavor,
-  { sentinels, wait, minReplicas }: RedisTunables,
+  { sentinels, wait, minReplicas }: RedisSettings,
   nodes: number,
 ): void {
   const replicas = Math.max(wait, minReplicas, sentinels > 0 ? 1 : 0);

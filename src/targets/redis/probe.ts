@@ -1,8 +1,8 @@
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
-import type { Place } from '../relay/tcp.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 import { Connection, countdown } from './connection.ts';
-import { isRefusal, type Reply } from './reply.ts';
-import { GROUP, wordsOf } from './sentinel.ts';
+import { isErrorReply, type Reply } from './reply.ts';
+import { PRIMARY_GROUP, formatHostPort } from './sentinel.ts';
 
 type Fields = ReadonlyMap<string, string>;
 /** Sends a command and returns its reply, or null if there is none. */
@@ -19,8 +19,8 @@ export class Prober {
   readonly #epochs = new Map<string | undefined, number>();
 
   /** Registers a node of a cluster with Sentinels. */
-  add(node: string, announced: Place): void {
-    this.#names.set(wordsOf(announced), node);
+  add(node: string, announced: TcpAddress): void {
+    this.#names.set(formatHostPort(announced), node);
   }
 
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
@@ -32,10 +32,10 @@ export class Prober {
     };
     // A server that is loading its data responds to INFO but rejects PING.
     const pong = await send('PING');
-    if (pong !== 'PONG') return isRefusal(pong) ? { failure: pong.refusal } : undefined;
+    if (pong !== 'PONG') return isErrorReply(pong) ? { failure: pong.refusal } : undefined;
     const text = await send('INFO');
     if (typeof text !== 'string') return undefined;
-    const info = fieldsOf(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
+    const info = parseFields(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
     if (!info.has('role') && this.#names.size === 0)
       return {
         failure: 'the endpoint is a Sentinel, which holds no data; pass the servers instead',
@@ -60,7 +60,7 @@ export class Prober {
       const term = this.#epochs.get(leader) ?? 0;
       return { role: 'follower', term, leader: isLinked ? leader : undefined };
     }
-    const config = fieldsOf(await send('CONFIG', 'GET', 'replica-announce-*'));
+    const config = parseFields(await send('CONFIG', 'GET', 'replica-announce-*'));
     const leader = this.#nodeAt(config, 'replica-announce-ip', 'replica-announce-port');
     if (leader === undefined) return undefined;
     const term = this.#epochs.get(leader);
@@ -68,7 +68,7 @@ export class Prober {
   }
 
   async #sentinelStatus(send: SendCommand): Promise<NodeStatus | undefined> {
-    const primary = fieldsOf(await send('SENTINEL', 'MASTER', GROUP));
+    const primary = parseFields(await send('SENTINEL', 'MASTER', PRIMARY_GROUP));
     const leader = this.#nodeAt(primary, 'ip', 'port');
     if (leader === undefined) return undefined;
     const term = Number(primary.get('config-epoch'));
@@ -86,7 +86,7 @@ export class Prober {
 }
 
 /** Parses a reply of alternating names and values. */
-export function fieldsOf(reply: Reply): Fields {
+export function parseFields(reply: Reply): Fields {
   const items = Array.isArray(reply) ? reply.map(String) : [];
   return new Map(items.flatMap((name, i) => (i % 2 === 0 ? [[name, items[i + 1] ?? '']] : [])));
 }

@@ -1,14 +1,14 @@
 import type { Frame } from '../tcp/connection.ts';
 
 /** A Redis reply (RESP 2). */
-export type Reply = string | number | null | RefusedCommand | readonly Reply[];
+export type Reply = string | number | null | ErrorReply | readonly Reply[];
 
 /** An error reply, such as `READONLY You can't write …`. */
-export interface RefusedCommand {
+export interface ErrorReply {
   readonly refusal: string;
 }
 
-export function isRefusal(reply: Reply): reply is RefusedCommand {
+export function isErrorReply(reply: Reply): reply is ErrorReply {
   return typeof reply === 'object' && reply !== null && 'refusal' in reply;
 }
 
@@ -68,7 +68,7 @@ function readList(
   return { reply, bytes };
 }
 
-export function commandText(args: readonly string[]): string {
+export function encodeCommand(args: readonly string[]): string {
   const options = args.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`);
   return `*${args.length}\r\n${options.join('')}`;
 }

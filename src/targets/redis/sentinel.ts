@@ -1,64 +1,66 @@
 import { createHash } from 'node:crypto';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { NodeRole } from '../../lib/roles.ts';
-import type { Place } from '../relay/tcp.ts';
-import type { RedisTunables } from './settings.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
+import type { RedisSettings } from './settings.ts';
 
 /** The Sentinels' name for the monitored primary and its replicas. */
-export const GROUP = 'gong';
+export const PRIMARY_GROUP = 'gong';
 
 /**
  * Shortens Sentinel timers (in ms) that have no setting. By default, a Sentinel is idle for 30 s
  * after a pause, and an old primary keeps its role for up to 20 s: longer than the time between
  * faults. Pings must come well within `downAfter`, or a new primary would count as down.
  */
-export const SHORTEN_WAITS: readonly string[] =
+export const SHORTEN_TIMERS_COMMAND: readonly string[] =
   'SENTINEL DEBUG tilt-period 1000 info-period 1000 publish-period 500 ping-period 500'.split(' ');
 
 /** A failed failover, for example after a split vote, is retried after twice this time. */
 const FAILOVER_TIMEOUT_NS = 2 * SECOND;
 
-export function rolesOf({ sentinels }: RedisTunables): readonly NodeRole[] | undefined {
+export function rolesOf({ sentinels }: RedisSettings): readonly NodeRole[] | undefined {
   if (sentinels === 0) return undefined;
   return [{ name: 'server' }, { name: 'sentinel', nodes: sentinels, servesClients: false }];
 }
 
 /** Returns the time that Sentinels need to detect a dead primary and hold a second vote. */
-export function electionTimeoutNsMax({ downAfterNs }: RedisTunables): number {
+export function electionTimeoutNsMax({ downAfterNs }: RedisSettings): number {
   return downAfterNs + 2 * FAILOVER_TIMEOUT_NS;
 }
 
 /** The addresses that a Sentinel knows at startup. */
-export interface Watched {
-  readonly own: Place;
-  readonly primary: Place;
-  readonly replicas: readonly Place[];
-  readonly otherSentinels: readonly Place[];
+export interface SentinelAddresses {
+  readonly own: TcpAddress;
+  readonly primary: TcpAddress;
+  readonly replicas: readonly TcpAddress[];
+  readonly otherSentinels: readonly TcpAddress[];
 }
 
 /** Lists all nodes in a Sentinel's first configuration, so that no fault precedes discovery. */
 export function sentinelConfig(
-  { own, primary, replicas, otherSentinels }: Watched,
-  { sentinels, downAfterNs }: RedisTunables,
+  { own, primary, replicas, otherSentinels }: SentinelAddresses,
+  { sentinels, downAfterNs }: RedisSettings,
 ): readonly string[] {
   return [
     `myid ${sentinelId(own)}`,
     `announce-ip ${own.host}`,
     `announce-port ${own.port}`,
-    `monitor ${GROUP} ${wordsOf(primary)} ${Math.floor(sentinels / 2) + 1}`,
-    `down-after-milliseconds ${GROUP} ${Math.round(downAfterNs / MILLISECOND)}`,
-    `failover-timeout ${GROUP} ${FAILOVER_TIMEOUT_NS / MILLISECOND}`,
-    ...replicas.map((one) => `known-replica ${GROUP} ${wordsOf(one)}`),
-    ...otherSentinels.map((one) => `known-sentinel ${GROUP} ${wordsOf(one)} ${sentinelId(one)}`),
+    `monitor ${PRIMARY_GROUP} ${formatHostPort(primary)} ${Math.floor(sentinels / 2) + 1}`,
+    `down-after-milliseconds ${PRIMARY_GROUP} ${Math.round(downAfterNs / MILLISECOND)}`,
+    `failover-timeout ${PRIMARY_GROUP} ${FAILOVER_TIMEOUT_NS / MILLISECOND}`,
+    ...replicas.map((one) => `known-replica ${PRIMARY_GROUP} ${formatHostPort(one)}`),
+    ...otherSentinels.map(
+      (one) => `known-sentinel ${PRIMARY_GROUP} ${formatHostPort(one)} ${sentinelId(one)}`,
+    ),
   ].map((line) => `sentinel ${line}`);
 }
 
 /** Formats an address as `HOST PORT`, for a configuration file. */
-export function wordsOf({ host, port }: Place): string {
+export function formatHostPort({ host, port }: TcpAddress): string {
   return `${host} ${port}`;
 }
 
 /** Derives a unique Sentinel id of 40 hexadecimal digits. */
-function sentinelId(address: Place): string {
-  return createHash('sha256').update(wordsOf(address)).digest('hex').slice(0, 40);
+function sentinelId(address: TcpAddress): string {
+  return createHash('sha256').update(formatHostPort(address)).digest('hex').slice(0, 40);
 }

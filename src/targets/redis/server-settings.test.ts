@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../dev/testing/present.ts';
-import { startAnswering } from '../testing/rude-server.ts';
+import { startScriptedRawServer } from '../testing/raw-server.ts';
 import { Connection } from './connection.ts';
 import { makeRedlockTarget } from './redlock/index.ts';
 import { readServerSettings } from './server-settings.ts';
@@ -17,14 +17,14 @@ test.each([
   'a server that rejects CONFIG, given the settings %j, is assumed to have fsync=%s',
   async (explicitSettings, fsync) => {
     const refusal = '-ERR unknown command\r\n';
-    await using server = await startAnswering([refusal, refusal]);
+    await using server = await startScriptedRawServer([refusal, refusal]);
     const request = { ...REQUEST, explicitSettings, endpoints: [server.url] };
     expect(await readServerSettings('redis', request)).toMatchObject({ 'redis.fsync': fsync });
   },
 );
 
 test('reading the settings of an unresponsive server fails with an error that names it', async () => {
-  await using server = await startAnswering([]);
+  await using server = await startScriptedRawServer([]);
   const request = { ...REQUEST, endpoints: [server.url] };
   await expect(readServerSettings('redis', request)).rejects.toThrow(new URL(server.url).host);
 });

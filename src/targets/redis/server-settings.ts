@@ -1,10 +1,10 @@
 import type { ServerSettingsRequest } from '../../contracts/target.ts';
 import { Connection, countdown } from './connection.ts';
-import { fieldsOf } from './probe.ts';
+import { parseFields } from './probe.ts';
 import type { Reply } from './reply.ts';
-import type { Flavor, RedisTunables, Settings } from './settings.ts';
+import type { Flavor, RedisSettings, Settings } from './settings.ts';
 
-type Fsync = RedisTunables['fsync'];
+type Fsync = RedisSettings['fsync'];
 
 /** From the least to the most durable. */
 const FSYNC_LEVELS: readonly Fsync[] = ['never', 'everysec', 'always'];
@@ -44,8 +44,8 @@ async function readServer(
     if (result.type === 'reply') return result.reply;
     throw new Error(`${new URL(url).host}: ${result.error}`);
   };
-  const config = fieldsOf(await request('CONFIG', 'GET', 'append*'));
-  const subscribers = fieldsOf(await request('PUBSUB', 'NUMSUB', SENTINEL_CHANNEL));
+  const config = parseFields(await request('CONFIG', 'GET', 'append*'));
+  const subscribers = parseFields(await request('PUBSUB', 'NUMSUB', SENTINEL_CHANNEL));
   return { fsync: parseFsync(config), hasSentinels: Number(subscribers.get(SENTINEL_CHANNEL)) > 0 };
 }
 

@@ -5,7 +5,7 @@ import { defineSettings, type RawSettings, type SettingsParser } from '../define
 export type Flavor = 'redis' | 'valkey' | 'redlock';
 export type Settings = RawSettings;
 
-export interface RedisTunables {
+export interface RedisSettings {
   /** When a write reaches the disk: before the response, within a second, or never. */
   readonly fsync: 'always' | 'everysec' | 'never';
   readonly sentinels: number;
@@ -34,8 +34,8 @@ const DEFINITIONS = {
   },
 };
 
-export function redisSettings(flavor: Flavor): SettingsParser<RedisTunables> {
-  const all = defineSettings<RedisTunables>(flavor, 'GONG-E406', DEFINITIONS);
+export function redisSettings(flavor: Flavor): SettingsParser<RedisSettings> {
+  const all = defineSettings<RedisSettings>(flavor, 'GONG-E406', DEFINITIONS);
   if (flavor !== 'redlock') return all;
   // Redlock servers have no replicas, so only `fsync` can be set.
   const { parse, resolve } = defineSettings(flavor, 'GONG-E406', { fsync: FSYNC });

@@ -3,14 +3,14 @@ import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SECOND } from '../../lib/duration.ts';
 import { startRelay } from '../relay/announced.ts';
-import { runToEnd } from '../relay/run-to-end.ts';
+import { runAndExit } from '../relay/run-and-exit.ts';
 import { open, relay } from '../relay/tcp.ts';
 import { Connection } from './connection.ts';
-import type { KeptRedis } from './launch.ts';
-import { isRefusal } from './reply.ts';
+import type { RedisLaunch } from './launch.ts';
+import { isErrorReply } from './reply.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as KeptRedis;
+const launch = JSON.parse(process.argv[2] ?? '') as RedisLaunch;
 const { config, server, setup } = launch;
 if (config !== undefined && !existsSync(config.file)) {
   // Write atomically: with an empty file after a kill, a replica would start as a primary.
@@ -19,7 +19,7 @@ if (config !== undefined && !existsSync(config.file)) {
 }
 if (launch.relay === undefined) await relay(launch.behindLinks, () => open(server));
 else await startRelay(launch.relay);
-await Promise.all([runToEnd(launch), sendSetup()]);
+await Promise.all([runAndExit(launch), sendSetup()]);
 
 /** Sends the setup command, retrying until the server listens. */
 async function sendSetup(): Promise<void> {
@@ -29,7 +29,8 @@ async function sendSetup(): Promise<void> {
     await sleep(20);
     const sent = await connection.exchange(setup, SECOND);
     if (sent.type !== 'reply') continue;
-    if (isRefusal(sent.reply)) process.stderr.write(`${setup.join(' ')}: ${sent.reply.refusal}\n`);
+    if (isErrorReply(sent.reply))
+      process.stderr.write(`${setup.join(' ')}: ${sent.reply.refusal}\n`);
     return;
   }
 }

@@ -1,19 +1,19 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { LaunchRequest } from '../../contracts/target.ts';
-import { open, type Place, relay } from './tcp.ts';
+import { open, type TcpAddress, relay } from './tcp.ts';
 
 /** The configuration of a relay that routes a node's incoming peer traffic through the links. */
 export interface RelayPlan {
   readonly node: string;
   /** The address on which this node's server listens. */
-  readonly server: Place;
+  readonly server: TcpAddress;
   /** The advertised address to which other nodes connect. */
-  readonly announced: Place;
+  readonly announced: TcpAddress;
   /** The address at which connections arrive from a link. */
-  readonly behindLinks: Place;
+  readonly behindLinks: TcpAddress;
   /** The SOCKS5 proxy that selects a link by the caller's user name. */
-  readonly proxy: Place;
+  readonly proxy: TcpAddress;
   /** This node's IPv4 address in the SOCKS proxy. */
   readonly proxyHost: string;
   /** Node names by source address. */
@@ -23,11 +23,11 @@ export interface RelayPlan {
 /** The loopback addresses of a cluster whose nodes advertise their addresses to each other. */
 export interface Addresses {
   /** Returns the address to which other nodes connect. */
-  readonly announcedBy: (node: string) => Place;
+  readonly announcedAddress: (node: string) => TcpAddress;
   /** Returns the source address that a node must use. */
-  readonly sourceOf: (node: string) => string;
+  readonly sourceAddress: (node: string) => string;
   /** Returns the relay configuration of the launched node, given its server's address. */
-  readonly planFor: (server: Place) => RelayPlan;
+  readonly planFor: (server: TcpAddress) => RelayPlan;
 }
 
 /**
@@ -37,7 +37,7 @@ export interface Addresses {
  *
  * @returns undefined if the cluster has no link proxies
  */
-export function addressesOf({
+export function planAddresses({
   node,
   common,
   host,
@@ -47,18 +47,21 @@ export function addressesOf({
   const names = Object.keys(common.hosts);
   const proxy = new URL(common.proxy);
   const port = Number(proxy.port);
-  const announcedBy = (name: string) => ({ host: addressAt(port, 1 + names.indexOf(name)), port });
-  const sourceOf = (name: string) => addressAt(port, 128 + names.indexOf(name));
-  const planFor = (server: Place): RelayPlan => ({
+  const announcedAddress = (name: string) => ({
+    host: addressAt(port, 1 + names.indexOf(name)),
+    port,
+  });
+  const sourceAddress = (name: string) => addressAt(port, 128 + names.indexOf(name));
+  const planFor = (server: TcpAddress): RelayPlan => ({
     node,
     server,
-    announced: announcedBy(node),
+    announced: announcedAddress(node),
     behindLinks: { host, port: peerPort },
     proxy: { host: proxy.hostname, port },
     proxyHost: common.hosts[node] ?? '',
-    callers: Object.fromEntries(names.map((name) => [sourceOf(name), name])),
+    callers: Object.fromEntries(names.map((name) => [sourceAddress(name), name])),
   });
-  return { announcedBy, sourceOf, planFor };
+  return { announcedAddress, sourceAddress, planFor };
 }
 
 /** Derives a loopback address from a port that the cluster owns. Linux routes all of 127/8. */
@@ -67,7 +70,7 @@ export function addressAt(port: number, last: number): string {
 }
 
 /** Returns a unique loopback address for a peer port, in a cluster without link proxies. */
-export function directAddress(peerPort: number): Place {
+export function directAddress(peerPort: number): TcpAddress {
   // Adjacent ports differ only in the last byte of the address.
   return { host: addressAt(peerPort, 1 + (peerPort % 2)), port: peerPort };
 }
@@ -78,13 +81,13 @@ export async function startRelay(plan: RelayPlan): Promise<void> {
     const caller = plan.callers[socket.remoteAddress ?? ''];
     if (caller === undefined)
       throw new Error(`${socket.remoteAddress} is not the address of a node`);
-    return caller === plan.node ? open(plan.server) : throughLink(plan, caller);
+    return caller === plan.node ? open(plan.server) : connectThroughLink(plan, caller);
   });
   await relay(plan.behindLinks, () => open(plan.server));
 }
 
 /** Connects through a link, as a SOCKS5 client with a user name (RFC 1928, RFC 1929). */
-export async function throughLink(
+export async function connectThroughLink(
   { proxy, proxyHost }: Pick<RelayPlan, 'proxy' | 'proxyHost'>,
   caller: string,
 ): Promise<Socket> {

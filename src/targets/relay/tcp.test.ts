@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { open, type Place, relay } from './tcp.ts';
+import { open, type TcpAddress, relay } from './tcp.ts';
 
 const host = '127.0.0.1';
-const serverAddress = (server: Server): Place => ({
+const serverAddress = (server: Server): TcpAddress => ({
   host,
   port: (server.address() as AddressInfo).port,
 });

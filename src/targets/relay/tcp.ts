@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
-export interface Place {
+export interface TcpAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -11,7 +11,7 @@ export interface Place {
  * half-closes are forwarded. Rejects when the port is in use.
  */
 export async function relay(
-  address: Place,
+  address: TcpAddress,
   dial: (socket: Socket) => Promise<Socket>,
 ): Promise<Server> {
   const options = { allowHalfOpen: true, pauseOnConnect: true, noDelay: true };
@@ -27,7 +27,7 @@ export async function relay(
   return server;
 }
 
-export async function open({ host, port }: Place): Promise<Socket> {
+export async function open({ host, port }: TcpAddress): Promise<Socket> {
   const socket = connect({ host, port, noDelay: true, allowHalfOpen: true });
   await once(socket, 'connect');
   return socket;

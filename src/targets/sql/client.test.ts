@@ -3,7 +3,7 @@ import type { Invocation } from '../../contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { MYSQL_WIRE } from '../mariadb/wire.ts';
 import { POSTGRES_WIRE } from '../postgres/wire.ts';
-import { startRudeServer } from '../testing/rude-server.ts';
+import { startRawServer } from '../testing/raw-server.ts';
 import { connectTo } from './client.ts';
 import type { Query, Wire } from './wire.ts';
 
@@ -71,7 +71,7 @@ test('a session whose rollback fails is closed', async () => {
 test.each(Object.entries(WIRES))(
   'a %s write fails when the login gets no response',
   async (_, wire) => {
-    await using server = await startRudeServer(() => {});
+    await using server = await startRawServer(() => {});
     await using client = connectTo(
       { url: server.url, portDefault: 0, wire, login: LOGIN },
       'register',

@@ -1,6 +1,6 @@
 import type { Client, Completion } from '../../contracts/client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import { type Operation, operationOf } from './operations.ts';
+import { type Operation, toSqlOperation } from './operations.ts';
 import { Table } from './table.ts';
 import type { Query, Wire } from './wire.ts';
 
@@ -27,7 +27,7 @@ export function connectTo(options: ClientOptions, model: string): Client {
   const isRolledBack: RollbackCheck = async (error, query) => (await check?.(error, query)) ?? true;
   return {
     async invoke(invocation, deadlineNs) {
-      const attempt = new Attempt(options.wire, operationOf(model, invocation), isRolledBack);
+      const attempt = new Attempt(options.wire, toSqlOperation(model, invocation), isRolledBack);
       try {
         return await connection.within(deadlineNs, (query) =>
           invocation.f === 'txn'
@@ -104,6 +104,6 @@ class Attempt {
   }
 
   #isAbort(error: unknown): boolean {
-    return (this.#wire.errorOf(error)?.kind ?? 'other') !== 'other';
+    return (this.#wire.classifyError(error)?.kind ?? 'other') !== 'other';
   }
 }

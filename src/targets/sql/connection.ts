@@ -39,7 +39,7 @@ export class Connection implements Disposable {
       }
       return await Promise.race([work(this.#session.query), late.promise]);
     } catch (error) {
-      const kind = this.#options.wire.errorOf(error)?.kind ?? 'other';
+      const kind = this.#options.wire.classifyError(error)?.kind ?? 'other';
       if (kind === 'other' || this.#session === undefined) this.drop();
       throw error;
     } finally {
@@ -79,6 +79,6 @@ export class Connection implements Disposable {
 export function describeError(wire: Wire, error: unknown): string {
   const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
   const message = errorMessage(cause);
-  const code = wire.errorOf(error)?.code;
+  const code = wire.classifyError(error)?.code;
   return code === undefined ? message : `${code} ${message}`;
 }

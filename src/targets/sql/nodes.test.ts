@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { launchLocalCluster } from '../../clusters/local/launch.ts';
 import type { LocalCluster } from '../../clusters/local/local-cluster.ts';
-import { identify, isAlive, isStopped } from '../../clusters/local/proc.ts';
+import { identifyProcess, isAlive, isStopped } from '../../clusters/local/proc.ts';
 import type { Invocation } from '../../contracts/client.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { LaunchableTarget, Target } from '../../contracts/target.ts';
@@ -17,7 +17,7 @@ import { prepareMariadbSession } from '../mariadb/session.ts';
 import { MYSQL_WIRE } from '../mariadb/wire.ts';
 import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
 import { POSTGRES_WIRE } from '../postgres/wire.ts';
-import { startRudeServer } from '../testing/rude-server.ts';
+import { startRawServer } from '../testing/raw-server.ts';
 import { Connection } from './connection.ts';
 import { Table } from './table.ts';
 import type { Wire } from './wire.ts';
@@ -165,7 +165,7 @@ function testDrops(fixture: ClusterFixture): void {
   ])(
     'a connection that drops %s the response to %s completes as %s',
     async (when, keyword, type, bytes, list) => {
-      await using proxy = await startRudeServer((socket) => {
+      await using proxy = await startRawServer((socket) => {
         const server = connect(Number(new URL(fixture.cluster().url(n1)).port), '127.0.0.1');
         let isDue = false;
         socket.on('data', (chunk: Buffer) => (isDue ||= chunk.includes(keyword))).pipe(server);
@@ -231,7 +231,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
   test('a commit that succeeds and gets "expired" from YugabyteDB has an unknown outcome', async () => {
     const fields = 'SERROR\0C40001\0MTransaction 1 expired or aborted by a conflict\0\0';
     const error = `E\0\0\0${String.fromCodePoint(4 + fields.length)}${fields}`;
-    await using proxy = await startRudeServer((socket) => {
+    await using proxy = await startRawServer((socket) => {
       const server = connect(Number(new URL(fixture.cluster().url(n1)).port), '127.0.0.1');
       socket.on('close', () => server.destroy()).pipe(server);
       server.on('error', () => socket.destroy());
@@ -268,7 +268,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     const { value } = await session.within(GENEROUS_TIMEOUT_NS, (query) =>
       query('SELECT pg_backend_pid()::text'),
     );
-    const backend = identify(Number(value));
+    const backend = identifyProcess(Number(value));
     const lock = readFileSync(join(fixture.directory(), 'n2/postgres/data/postmaster.pid'), 'utf8');
     const id = lock.split('\n')[6]?.split(' ').at(-1);
     const segments = (): string => readFileSync('/proc/sysvipc/shm', 'utf8');
@@ -334,7 +334,7 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
           return 'committed';
         });
         expect(
-          await ended.catch((error: unknown) => MYSQL_WIRE.errorOf(error)?.code ?? error),
+          await ended.catch((error: unknown) => MYSQL_WIRE.classifyError(error)?.code ?? error),
         ).toBe(end);
       }, WAIT);
     },

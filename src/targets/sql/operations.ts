@@ -22,7 +22,7 @@ type MicroOperation = readonly [word: string, key: string | number, value: Json]
 export type Operation = (table: Table) => Promise<Completion>;
 
 /** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not support */
-export function operationOf(model: string, invocation: Invocation): Operation {
+export function toSqlOperation(model: string, invocation: Invocation): Operation {
   const operation = REGISTER_MODELS.includes(model)
     ? registerOperation(invocation)
     : txnOperation(model, invocation);

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { type FoundProgram, LAUNCHERS, requireProgram } from '../install/find.ts';
+import { type FoundProgram, LAUNCHERS_DIRECTORY, requireProgram } from '../install/find.ts';
 
 /**
  * Finds a database server and checks that its companion tools can run.
@@ -10,7 +10,8 @@ import { type FoundProgram, LAUNCHERS, requireProgram } from '../install/find.ts
 export function requireServer(target: string, version: string | undefined): FoundProgram {
   const program = requireProgram(target, version);
   const { file, root } = program;
-  if (root === undefined || path.dirname(file) !== path.join(root, LAUNCHERS)) return program;
+  if (root === undefined || path.dirname(file) !== path.join(root, LAUNCHERS_DIRECTORY))
+    return program;
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E468',

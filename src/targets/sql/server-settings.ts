@@ -23,7 +23,8 @@ export async function inspectServer<T>(
   } catch (cause) {
     if (cause instanceof UserError) throw cause;
     const why = describeError(wire, cause);
-    if (wire.errorOf(cause)?.kind === 'denied') throw loginDenied({ name: target, wire }, url, why);
+    if (wire.classifyError(cause)?.kind === 'denied')
+      throw loginDenied({ name: target, wire }, url, why);
     throw new Error(`${url}: ${why}`, { cause });
   }
 }

@@ -4,10 +4,10 @@ import { defineSettings, type SettingsParser } from '../define-settings.ts';
 import type { SqlLevel, Wire } from './wire.ts';
 
 /** The user and database name on servers that Gong starts, and the default for other servers. */
-export const OWN_NAME = 'gong';
+export const DEFAULT_LOGIN_NAME = 'gong';
 
 /** The properties of a SQL system that determine its settings. */
-export interface SettingsOwner {
+export interface SqlSettingsSpec {
   readonly name: string;
   readonly wire: Wire;
   /** The supported isolation levels, from the weakest to the strongest, which is the default. */
@@ -17,7 +17,7 @@ export interface SettingsOwner {
 }
 
 /** Validated settings, by name without the target's prefix. */
-export type Tunables = Readonly<Record<string, string>> & {
+export type SqlSettings = Readonly<Record<string, string>> & {
   readonly isolation: SqlLevel;
   readonly user: string;
   readonly database: string;
@@ -34,7 +34,7 @@ export function sqlSettings({
   wire,
   levels,
   choices = {},
-}: SettingsOwner): SettingsParser<Tunables> {
+}: SqlSettingsSpec): SettingsParser<SqlSettings> {
   const extra = Object.entries(choices).map(([key, values]) => {
     return [
       key,
@@ -44,24 +44,24 @@ export function sqlSettings({
   const definitions = {
     isolation: { type: oneOf(levels), default: levels.at(-1) ?? '', help: 'the isolation level' },
     ...Object.fromEntries(extra),
-    user: { type: IDENTIFIER, default: OWN_NAME, help: 'the database user' },
-    database: { type: IDENTIFIER, default: OWN_NAME, help: 'the database name' },
+    user: { type: IDENTIFIER, default: DEFAULT_LOGIN_NAME, help: 'the database user' },
+    database: { type: IDENTIFIER, default: DEFAULT_LOGIN_NAME, help: 'the database name' },
     tls: { type: oneOf(['false', 'true']), default: 'false', help: 'whether clients use TLS' },
   };
   const passwordFix = `put the password in the environment variable ${wire.passwordVariable}; settings are saved with the run`;
-  return defineSettings<Tunables>(name, 'GONG-E466', definitions, {
+  return defineSettings<SqlSettings>(name, 'GONG-E466', definitions, {
     hideValues: true,
     unknownFix: (unknown) => (/password/i.test(unknown) ? passwordFix : undefined),
   });
 }
 
 /** @throws UserError (`usage`, GONG-E466) for login settings that a launched server would reject */
-export function requireOwnLogin(target: string, { user, database, tls }: Tunables): void {
-  if (user === OWN_NAME && database === OWN_NAME && tls === 'false') return;
+export function requireDefaultLogin(target: string, { user, database, tls }: SqlSettings): void {
+  if (user === DEFAULT_LOGIN_NAME && database === DEFAULT_LOGIN_NAME && tls === 'false') return;
   throw usageError({
     code: 'GONG-E466',
     what: `${target}.user, ${target}.database and ${target}.tls require --endpoints`,
-    why: `a server that Gong starts has the user ${OWN_NAME}, the database ${OWN_NAME} and no TLS`,
+    why: `a server that Gong starts has the user ${DEFAULT_LOGIN_NAME}, the database ${DEFAULT_LOGIN_NAME} and no TLS`,
     fix: 'remove these settings, or pass the address of your server: --endpoints URL,…',
   });
 }

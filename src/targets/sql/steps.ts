@@ -2,7 +2,7 @@ import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process'
 import { once } from 'node:events';
 import { constants } from 'node:os';
 
-export interface StepsOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'> {
+export interface ProgramRunnerOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'> {
   /** The signal that shuts the programs down gracefully. */
   readonly stopSignal: NodeJS.Signals;
   /** Open files that each program inherits, from descriptor 3 on. */
@@ -13,12 +13,12 @@ export interface StepsOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' |
  * Runs a node's programs in sequence: first the initialization steps, then the server. On SIGTERM
  * or a closed stdin, it stops the running program and exits.
  */
-export class Steps {
-  readonly #options: StepsOptions;
+export class ProgramRunner {
+  readonly #options: ProgramRunnerOptions;
   #child: ChildProcess | undefined;
   #isStopping = false;
 
-  constructor(options: StepsOptions) {
+  constructor(options: ProgramRunnerOptions) {
     this.#options = options;
     process.on('SIGTERM', () => this.#stop(options.stopSignal));
     process.stdin.on('close', () => this.#stop('SIGKILL')).resume();
@@ -47,7 +47,7 @@ export class Steps {
   }
 
   /** Runs a program and exits this process if it fails. The program prints its own error. */
-  async must(command: string, args: readonly string[], input?: string): Promise<void> {
+  async runOrExit(command: string, args: readonly string[], input?: string): Promise<void> {
     const code = await this.run(command, args, input);
     if (code !== 0) process.exit(code);
   }

@@ -48,7 +48,7 @@ export class Table {
       await this.#query(`INSERT INTO ${TABLE} (k, v) VALUES (?, ?)`, [key, JSON.stringify(value)]);
       return true;
     } catch (error) {
-      if (this.#wire.errorOf(error)?.kind === 'duplicate') return false;
+      if (this.#wire.classifyError(error)?.kind === 'duplicate') return false;
       throw error;
     }
   }

@@ -3,7 +3,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeMariadbTarget, makeTidbTarget } from '../mariadb/index.ts';
 import { makeCockroachTarget, makePostgresTarget } from '../postgres/index.ts';
 import { makePatroniTarget } from '../postgres/patroni/index.ts';
-import { startAnswering } from '../testing/rude-server.ts';
+import { startScriptedRawServer } from '../testing/raw-server.ts';
 
 const TARGETS = {
   postgres: makePostgresTarget(),
@@ -100,7 +100,7 @@ test('a missing password is a usage error as soon as the server requests one', a
   vi.stubEnv('PGPASSWORD', '');
   onTestFinished(() => void vi.unstubAllEnvs());
   // AuthenticationCleartextPassword.
-  await using server = await startAnswering(['R\0\0\0\x08\0\0\0\x03']);
+  await using server = await startScriptedRawServer(['R\0\0\0\x08\0\0\0\x03']);
   const probed = TARGETS.postgres.configured?.({}, [server.url]).probe(server.url, 60 * SECOND);
   await expect(probed).rejects.toMatchObject({ code: 'GONG-E467' });
 });
@@ -115,6 +115,6 @@ test.each(['/app', '?password=secret'])(
 );
 
 test('a Galera run warns that its default isolation level is checked as read committed', () => {
-  expect(TARGETS.mariadb.remarks?.({}, 3)[0]).toContain('as read-committed');
-  expect(TARGETS.mariadb.remarks?.({}, 1)).toEqual([]);
+  expect(TARGETS.mariadb.settingWarnings?.({}, 3)[0]).toContain('as read-committed');
+  expect(TARGETS.mariadb.settingWarnings?.({}, 1)).toEqual([]);
 });

@@ -21,14 +21,19 @@ import {
   type ServerSettings,
   stripPrefix,
 } from './server-settings.ts';
-import { requireOwnLogin, type SettingsOwner, sqlSettings, type Tunables } from './settings.ts';
+import {
+  requireDefaultLogin,
+  type SqlSettingsSpec,
+  sqlSettings,
+  type SqlSettings,
+} from './settings.ts';
 import { Table } from './table.ts';
 import type { Query } from './wire.ts';
 
-type Launch = (request: LaunchRequest, config: Tunables) => LaunchSpec;
+type Launch = (request: LaunchRequest, config: SqlSettings) => LaunchSpec;
 
 /** The guarantee that a system's documentation gives for its settings. */
-export interface Documented {
+export interface DocumentedGuarantee {
   readonly isolation: IsolationLevel;
   /** Set if even single statements need not be linearizable, with the reason. */
   readonly weaker?: { readonly note: string; readonly allows: readonly AnomalyKind[] } | undefined;
@@ -57,10 +62,10 @@ export const AFTER_LOST_COMMITS: readonly AnomalyKind[] = [
 export const CRASH_FAULTS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
 
 /** The definition of one SQL database system. */
-export interface SqlSystem extends SettingsOwner {
+export interface SqlSystem extends SqlSettingsSpec {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
-  documented(config: Tunables, deployment: Deployment): Documented;
+  documented(config: SqlSettings, deployment: Deployment): DocumentedGuarantee;
   /**
    * Sets up a client's session: its isolation level, at least.
    *
@@ -68,7 +73,7 @@ export interface SqlSystem extends SettingsOwner {
    */
   prepare(
     query: Query,
-    config: Tunables,
+    config: SqlSettings,
     client: { readonly readMode: string; readonly endpoints: number },
   ): Promise<RollbackCheck | undefined>;
   readVersion(query: Query): Promise<string | undefined>;
@@ -77,15 +82,19 @@ export interface SqlSystem extends SettingsOwner {
    *
    * @param explicit - the settings that the user passed
    */
-  readSettings?(query: Query, config: Tunables, explicit: ServerSettings): Promise<ServerSettings>;
+  readSettings?(
+    query: Query,
+    config: SqlSettings,
+    explicit: ServerSettings,
+  ): Promise<ServerSettings>;
   /** See `Target.answersAlone`. */
-  answersAlone?(config: Tunables): boolean;
+  answersAlone?(config: SqlSettings): boolean;
   /** Defined for a system whose standbys connect to one primary. */
   readonly isStandby?: (query: Query) => Promise<boolean>;
   /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
     status(query: Query): Promise<NodeStatus>;
-    timeoutNs(config: Tunables): number;
+    timeoutNs(config: SqlSettings): number;
   };
   /** Undefined for a system that can be tested only through `--endpoints`. */
   readonly launch?: Launch;
@@ -93,7 +102,7 @@ export interface SqlSystem extends SettingsOwner {
   readonly fatalPatterns?: readonly RegExp[];
   /** See `Target.remarks`. */
   remarks?(
-    config: Tunables,
+    config: SqlSettings,
     run: { readonly nodes: number; readonly isLaunched: boolean },
   ): readonly string[];
 }
@@ -117,7 +126,7 @@ export function sqlTarget(
   };
   const withParsedSettings = (how: Launch) => (request: LaunchRequest) => {
     const launchConfig = sqlSettings(system).parse(request.settings);
-    requireOwnLogin(name, launchConfig);
+    requireDefaultLogin(name, launchConfig);
     return how(request, launchConfig);
   };
   return {
@@ -131,7 +140,7 @@ export function sqlTarget(
     answersAlone: system.answersAlone?.(config) ?? false,
     onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
-    remarks: (_, nodes = 1) => system.remarks?.(config, { nodes, isLaunched }) ?? [],
+    settingWarnings: (_, nodes = 1) => system.remarks?.(config, { nodes, isLaunched }) ?? [],
     promises: (context) => buildPromise(system, context),
     ...(launch && { launch: withParsedSettings(launch) }),
     ...(launchInContainer && {
@@ -147,7 +156,7 @@ export function sqlTarget(
         return status;
       } catch (error) {
         const failure = describeError(wire, error);
-        const isDenied = wire.errorOf(error)?.kind === 'denied';
+        const isDenied = wire.classifyError(error)?.kind === 'denied';
         if (isDenied && !isLaunched && !admitted.has(url)) throw loginDenied(system, url, failure);
         return { failure };
       }
@@ -212,7 +221,7 @@ async function readStatus(
   try {
     await new Table(wire, query).read('gong-probe');
   } catch (error) {
-    if (wire.errorOf(error)?.kind !== 'no-table') throw error;
+    if (wire.classifyError(error)?.kind !== 'no-table') throw error;
     await query(wire.createTable);
   }
   if (failover !== undefined) return failover.status(query);

@@ -6,7 +6,7 @@ export const TABLE = 'gong_kv';
 export type SqlLevel = 'read-uncommitted' | 'read-committed' | 'repeatable-read' | 'serializable';
 
 /** Returns a level's SQL name, such as `READ COMMITTED`. */
-export function spelled(level: SqlLevel): string {
+export function levelToSql(level: SqlLevel): string {
   return level.replace('-', ' ').toUpperCase();
 }
 
@@ -50,5 +50,5 @@ export interface Wire {
   readonly append: string;
   loadDriver(): Promise<LogIn>;
   /** Classifies a server error. Returns undefined for other errors, such as socket errors. */
-  errorOf(error: unknown): { readonly code: string; readonly kind: ErrorKind } | undefined;
+  classifyError(error: unknown): { readonly code: string; readonly kind: ErrorKind } | undefined;
 }

@@ -1,7 +1,7 @@
 import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { type Call, callOf } from '../../raft/client/calls.ts';
-import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { type Call, toStoreCall } from '../../raft/client/calls.ts';
+import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 
 /** A step throws this to end its operation without a result. */
@@ -16,14 +16,14 @@ export class StepError extends Error {
 }
 
 /** Returns the result of an operation that was applied. */
-export function done(value: string | number | null = null): Attempted {
+export function okResult(value: string | number | null = null): AttemptOutcome {
   return { type: 'ok', value, applied: true, served: {} };
 }
 
 /** The result of an operation whose condition did not hold. */
-export const NOT_APPLIED: Attempted = { type: 'ok', value: null, applied: false, served: {} };
+export const NOT_APPLIED: AttemptOutcome = { type: 'ok', value: null, applied: false, served: {} };
 
-export interface StepwiseParts {
+export interface StepwiseOptions {
   readonly target: string;
   readonly model: string;
   /** The models that the target supports. */
@@ -35,21 +35,21 @@ export interface StepwiseParts {
    *
    * @param endMs - the `performance.now()` deadline for all of its steps
    */
-  readonly perform: (call: Call, endMs: number) => Promise<Attempted> | undefined;
+  readonly perform: (call: Call, endMs: number) => Promise<AttemptOutcome> | undefined;
 }
 
 /** Creates a client whose operations take several requests, at most one with a visible effect. */
-export function stepwiseClient(options: StepwiseParts): Client {
+export function stepwiseClient(options: StepwiseOptions): Client {
   const { target, model, models, connection, perform } = options;
   return {
     async invoke(invocation, deadlineNs) {
-      const call = models.includes(model) ? callOf(model, invocation) : undefined;
+      const call = models.includes(model) ? toStoreCall(model, invocation) : undefined;
       const performed = call && perform(call, performance.now() + deadlineNs / MILLISECOND);
       if (performed === undefined) {
         throw unsupportedOperationError(invocation, model, { target, code: 'GONG-E430', models });
       }
       try {
-        return completionAs(model, invocation, await performed);
+        return outcomeToCompletion(model, invocation, await performed);
       } catch (error) {
         if (error instanceof StepError) return { type: error.outcome, error: error.message };
         throw error;

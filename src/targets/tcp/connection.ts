@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import type { Place } from '../relay/tcp.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 
 /** The result of one request. */
 export type Exchange<Reply> =
@@ -40,7 +40,7 @@ interface PendingRequest<Reply> {
  * one request at a time and never retries, unlike npm clients after a lost connection.
  */
 export class FramedConnection<Reply> implements AsyncDisposable {
-  readonly #address: Place;
+  readonly #address: TcpAddress;
   readonly #protocol: Protocol<Reply>;
   #socket: Socket | undefined;
   #received: Buffer = Buffer.alloc(0);

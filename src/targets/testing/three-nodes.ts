@@ -42,7 +42,7 @@ export class ThreeNodes implements AsyncDisposable {
   }
 
   /** Waits until the given nodes agree on the term of a leader among them. */
-  settled(
+  waitForLeader(
     nodes: readonly NodeId[] = this.#cluster.nodes,
   ): Promise<{ leader: NodeId; follower: NodeId; followers: NodeId[]; term: number }> {
     return eventually(async () => {
@@ -88,7 +88,7 @@ export class ThreeNodes implements AsyncDisposable {
       const operate = this.on(this.newKey(), model, readMode);
       const ended: Completion[] = [];
       let turn = 0;
-      await this.settled();
+      await this.waitForLeader();
       try {
         return await steps(async (f, value) => {
           const completion = await operate(

@@ -2,9 +2,9 @@ import type { Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { startAnswering } from '../testing/rude-server.ts';
+import { startScriptedRawServer } from '../testing/raw-server.ts';
 import { makeZooKeeperTarget } from './index.ts';
-import { type Field, packetOf } from './jute.ts';
+import { type Field, encodePacket } from './jute.ts';
 
 type ScriptedResponse = (socket: Socket) => void;
 
@@ -12,18 +12,18 @@ const target = makeZooKeeperTarget();
 const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 /** The Stat record of a znode with version 7. */
 const STAT = [0n, 0n, 0n, 0n, 7, 0, 0, 0n, 0, 0, 0n];
-const WRITTEN = packetOf([1, 0n, 0, ...STAT]);
+const WRITTEN = encodePacket([1, 0n, 0, ...STAT]);
 
 const send =
   (...fields: readonly Field[]): ScriptedResponse =>
   (socket) =>
-    socket.write(packetOf(fields));
+    socket.write(encodePacket(fields));
 const SESSION = send(0, 30_000, 1n, 'password');
 const CHECKED = send(1, 0n, 0, 13, false, 0, -1, true, -1);
 const drop: ScriptedResponse = (socket) => socket.destroy();
 
 async function clientOf(responses: readonly ScriptedResponse[], readMode: string = 'sync') {
-  const server = await startAnswering(responses);
+  const server = await startScriptedRawServer(responses);
   const client = target.connect(server.url, { readMode, model: 'cas-register', inSessions: false });
   onTestFinished(async () => {
     await client[Symbol.asyncDispose]();
@@ -90,7 +90,7 @@ test('compare-and-set sends the version that it read, and fails on BadVersion', 
     send(3, 0n, -103),
   ]);
   expect(await invoke('cas', [3, 4])).toMatchObject({ type: 'fail' });
-  expect(server.seen.at(-1)).toBe(packetOf([3, 5, '/gong/key-k', '4', 7]).toString());
+  expect(server.seen.at(-1)).toBe(encodePacket([3, 5, '/gong/key-k', '4', 7]).toString());
 });
 
 test.each([
@@ -100,7 +100,7 @@ test.each([
   ],
   ['not currently serving requests\n', { failure: 'not currently serving requests' }],
 ])('the ZooKeeper probe parses the srvr output %j', async (text, status) => {
-  await using server = await startAnswering([(socket) => socket.end(text)]);
+  await using server = await startScriptedRawServer([(socket) => socket.end(text)]);
   expect(await target.probe(server.url, GENEROUS_TIMEOUT_NS)).toEqual(status);
 });
 

@@ -1,13 +1,13 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import type { Call } from '../../raft/client/calls.ts';
-import type { Attempted } from '../../raft/client/session-client.ts';
+import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import { stepwiseClient } from '../stepwise/client.ts';
 import { acquire, release, renew } from './locks.ts';
 import { dequeue, enqueue } from './queues.ts';
 import { type Barrier, compareAndSet, read, write } from './registers.ts';
 import { EMPTY_WRITE, SYNC } from './requests.ts';
-import { type Ask, Session } from './session.ts';
+import { type SendRequest, Session } from './session.ts';
 import { pathOf } from './tree.ts';
 
 export const MODELS: readonly string[] = ['register', 'cas-register', 'queue', 'lease-lock'];
@@ -27,11 +27,15 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
     models: MODELS,
     connection: session,
     perform: (call, endMs) =>
-      perform((request) => session.ask(request, endMs), call, BARRIERS.get(readMode)),
+      perform((request) => session.send(request, endMs), call, BARRIERS.get(readMode)),
   });
 }
 
-function perform(send: Ask, call: Call, barrier: Barrier): Promise<Attempted> | undefined {
+function perform(
+  send: SendRequest,
+  call: Call,
+  barrier: Barrier,
+): Promise<AttemptOutcome> | undefined {
   if (call.type === 'read') return read(send, pathOf(call.key), barrier);
   const { command } = call;
   if (!('key' in command)) return undefined;

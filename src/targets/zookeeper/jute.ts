@@ -4,15 +4,15 @@
 export type Field = number | bigint | boolean | string;
 
 /** Encodes fields as one length-prefixed packet. */
-export function packetOf(fields: readonly Field[]): Buffer {
-  return withLength(Buffer.concat(fields.map(bytesOf)));
+export function encodePacket(fields: readonly Field[]): Buffer {
+  return withLength(Buffer.concat(fields.map(encodeField)));
 }
 
 function withLength(bytes: Buffer): Buffer {
-  return Buffer.concat([bytesOf(bytes.length), bytes]);
+  return Buffer.concat([encodeField(bytes.length), bytes]);
 }
 
-export function bytesOf(field: Field): Buffer {
+export function encodeField(field: Field): Buffer {
   if (typeof field === 'string') return withLength(Buffer.from(field));
   if (typeof field === 'boolean') return Buffer.of(Number(field));
   const bytes = Buffer.alloc(typeof field === 'bigint' ? 8 : 4);

@@ -3,13 +3,13 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import type { FoundProgram } from '../install/find.ts';
-import type { KeptProgram } from '../relay/run-to-end.ts';
+import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import { type RelayPlan, type ServerPorts } from './relay.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';
 import { INIT_LIMIT, SYNC_LIMIT, tickTimeMs } from './settings.ts';
 
 /** The argument of `wrapper.ts`. */
-export interface KeptZooKeeper extends KeptProgram {
+export interface ZooKeeperLaunch extends WrappedProgram {
   /** The server's working directory, so that configuration files need no quoted paths. */
   readonly dataDir: string;
   /** The lines of each configuration file, by file name. */
@@ -57,7 +57,7 @@ const JVM_FLAGS = [
  *
  * @throws UserError for invalid settings
  */
-export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): KeptZooKeeper {
+export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): ZooKeeperLaunch {
   const { node, dataDir, host, peerPort, initial, common } = request;
   const root = defined(program.root, 'ZooKeeper is always fetched');
   const java = defined(program.runtime, 'ZooKeeper comes with Java');

@@ -40,11 +40,11 @@ describe.runIf(await present('zookeeper'))('a ZooKeeper cluster of three servers
     }));
 
   test('a partitioned leader is replaced in a higher epoch and catches up after the heal', async () => {
-    const { leader, follower, followers, term } = await nodes.settled();
+    const { leader, follower, followers, term } = await nodes.waitForLeader();
     const operate = nodes.on(nodes.newKey(), 'register', 'sync');
     {
       await using _cut = await nodes.isolate(leader);
-      expect((await nodes.settled(followers)).term).toBeGreaterThan(term);
+      expect((await nodes.waitForLeader(followers)).term).toBeGreaterThan(term);
       await eventually(async () => expect((await operate(follower, 'write', 2)).type).toBe('ok'));
       expect((await operate(leader, 'read')).type).toBe('fail');
     }

@@ -36,5 +36,5 @@ export async function probe(url: string, timeoutNs: number): Promise<NodeStatus 
 async function beginEpoch(url: string, endMs: number): Promise<void> {
   await using session = new Session(url);
   // If this fails, the next probe tries again.
-  await session.ask(EMPTY_WRITE, endMs).catch(() => {});
+  await session.send(EMPTY_WRITE, endMs).catch(() => {});
 }

@@ -4,11 +4,11 @@ import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { claimPorts } from '../../clusters/local/ports.ts';
 import { open } from '../relay/tcp.ts';
-import { bytesOf, type Field } from './jute.ts';
+import { encodeField, type Field } from './jute.ts';
 import { addressAt } from './launch.ts';
 import { type ServerPorts, startRelay } from './relay.ts';
 
-const bytes = (fields: readonly Field[]): Buffer => Buffer.concat(fields.map(bytesOf));
+const bytes = (fields: readonly Field[]): Buffer => Buffer.concat(fields.map(encodeField));
 
 /** Sends fields through a relay whose link loops back, and returns what the server receives. */
 async function relayed(kind: keyof ServerPorts, fields: readonly Field[]) {

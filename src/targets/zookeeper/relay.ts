@@ -1,7 +1,7 @@
 import type { Server, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { open, type Place, relay } from '../relay/tcp.ts';
-import { bytesOf } from './jute.ts';
+import { open, type TcpAddress, relay } from '../relay/tcp.ts';
+import { encodeField } from './jute.ts';
 
 /** The ports on which a server listens for the other servers. */
 export interface ServerPorts {
@@ -16,9 +16,13 @@ export interface RelayPlan {
   /** The ports are the same for all servers, since each has its own address. */
   readonly ports: ServerPorts;
   /** The address at which connections arrive from a link. */
-  readonly behindLinks: Place;
+  readonly behindLinks: TcpAddress;
   /** For each other node: its server id, the address that this server dials, and the link to it. */
-  readonly peers: readonly { readonly id: number; readonly host: string; readonly link: Place }[];
+  readonly peers: readonly {
+    readonly id: number;
+    readonly host: string;
+    readonly link: TcpAddress;
+  }[];
 }
 
 /** An election connection starts with a negative protocol version, a follower's with a small packet type. */
@@ -52,7 +56,7 @@ async function dialServer(socket: Socket, { server, ports, peers }: RelayPlan): 
   await readExactly(socket, (await readExactly(socket, 4)).readUInt32BE());
   const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
   if (caller === undefined) throw new Error('the caller is not a cluster member');
-  const address = bytesOf(`${caller.host}:${ports.election}`);
+  const address = encodeField(`${caller.host}:${ports.election}`);
   const election = await open({ host: server, port: ports.election });
   return sendPrefix(election, Buffer.concat([start, address]));
 }
@@ -82,7 +86,7 @@ function readExactly(socket: Socket, count: number): Promise<Buffer> {
  * A leader opens its port only after the election, and followers retry refused connections. A link
  * never refuses, so the relay retries on their behalf.
  */
-async function openLeader(address: Place): Promise<Socket> {
+async function openLeader(address: TcpAddress): Promise<Socket> {
   for (let dials = 1; ; dials++) {
     try {
       return await open(address);

@@ -7,10 +7,10 @@ export interface Request<T> {
   /** False if the request has no effect visible in a history. A lost response is then `fail`. */
   readonly isChange: boolean;
   /** Parses the body of a response whose header has no error. */
-  readonly read: (reader: Reader) => Answer<T>;
+  readonly read: (reader: Reader) => ParsedResponse<T>;
 }
 
-export type Answer<T> = { readonly value: T } | { readonly code: number };
+export type ParsedResponse<T> = { readonly value: T } | { readonly code: number };
 
 /** A znode's data or children, with the version of its data. */
 export interface Versioned<T> {
@@ -72,13 +72,13 @@ export function multi<T>(before: readonly Request<unknown>[], last: Request<T>):
   };
 }
 
-function readMultiResult<T>(request: Request<T>, reader: Reader): Answer<T> {
+function readMultiResult<T>(request: Request<T>, reader: Reader): ParsedResponse<T> {
   const opCode = reader.bytes(9).readInt32BE();
   return opCode === request.opCode ? request.read(reader) : { code: reader.int() };
 }
 
 /** A Stat record has 68 bytes. The version follows two transaction ids and two times. */
-function withStat<T>(content: T, reader: Reader): Answer<Versioned<T>> {
+function withStat<T>(content: T, reader: Reader): ParsedResponse<Versioned<T>> {
   return { value: { content, version: reader.bytes(68).readInt32BE(32) } };
 }
 

@@ -1,18 +1,18 @@
 import { messageOf, StepError } from '../stepwise/client.ts';
-import { packetOf, Reader } from './jute.ts';
-import { type Answer, CLOSE_SESSION, type Request } from './requests.ts';
+import { encodePacket, Reader } from './jute.ts';
+import { type ParsedResponse, CLOSE_SESSION, type Request } from './requests.ts';
 import { Wire } from './wire.ts';
 
 /** The client sends no pings. When an idle session expires, the next request opens a new one. */
 export const SESSION_TIMEOUT_MS = 30_000;
 
 /** The fields are: protocol version, last zxid, timeout, session id, password and read-only. */
-const NEW_SESSION = packetOf([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
+const NEW_SESSION = encodePacket([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
 
 export type Result<T> = { readonly value: T } | Conflict;
 
 /** Sends one request within its operation's deadline. */
-export type Ask = <T>(request: Request<T>) => Promise<Result<T>>;
+export type SendRequest = <T>(request: Request<T>) => Promise<Result<T>>;
 
 /** A lazily opened session with one server. It sends one request at a time and never retries. */
 export class Session implements AsyncDisposable {
@@ -27,7 +27,7 @@ export class Session implements AsyncDisposable {
   }
 
   /** @throws StepError for anything but a result or a conflict */
-  async ask<T>(request: Request<T>, endMs: number): Promise<Result<T>> {
+  async send<T>(request: Request<T>, endMs: number): Promise<Result<T>> {
     this.#isIdle = false;
     const wire = this.#wire?.isOpen === true ? this.#wire : await this.#open(endMs);
     if (performance.now() >= endMs) throw new StepError('fail', 'timed out before sending');
@@ -70,7 +70,7 @@ export class Session implements AsyncDisposable {
     }
   }
 
-  async #exchange<T>(wire: Wire, request: Request<T>, endMs: number): Promise<Answer<T>> {
+  async #exchange<T>(wire: Wire, request: Request<T>, endMs: number): Promise<ParsedResponse<T>> {
     this.#send(wire, request);
     const reader = new Reader(await wire.packet(endMs));
     if (reader.int() !== this.#xid) throw new Error('the response belongs to another request');
@@ -81,12 +81,12 @@ export class Session implements AsyncDisposable {
   }
 
   #send(wire: Wire, { opCode, fields }: Request<unknown>): void {
-    wire.send(packetOf([++this.#xid, opCode, ...fields]));
+    wire.send(encodePacket([++this.#xid, opCode, ...fields]));
   }
 }
 
 /** @throws StepError (`fail`) for a conflict, because the request changed nothing */
-export function valueOf<T>(result: Result<T>): T {
+export function requireValue<T>(result: Result<T>): T {
   if (typeof result !== 'string') return result.value;
   throw new StepError('fail', `another client changed the znode first: ${result}`);
 }

@@ -1,5 +1,5 @@
 import { create, type Request } from './requests.ts';
-import type { Ask, Result } from './session.ts';
+import type { SendRequest, Result } from './session.ts';
 
 const ROOT = '/gong';
 
@@ -15,8 +15,8 @@ export function pathOf(key: string): string {
  * An empty znode means the same as no znode, so creating it is invisible in a history. It is never
  * deleted, because versions and sequence numbers would restart.
  */
-export async function askWithNode<T>(
-  send: Ask,
+export async function sendCreatingNode<T>(
+  send: SendRequest,
   path: string,
   request: Request<T>,
 ): Promise<Result<T>> {

@@ -1,16 +1,16 @@
 /** Writes a server's configuration and runs it behind a relay. Usage: `node wrapper.ts JSON`. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { runToEnd } from '../relay/run-to-end.ts';
-import type { KeptZooKeeper } from './launch.ts';
+import { runAndExit } from '../relay/run-and-exit.ts';
+import type { ZooKeeperLaunch } from './launch.ts';
 import { startRelay } from './relay.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as KeptZooKeeper;
+const launch = JSON.parse(process.argv[2] ?? '') as ZooKeeperLaunch;
 process.chdir(launch.dataDir);
 for (const [name, lines] of Object.entries(launch.files)) {
   mkdirSync(dirname(name), { recursive: true });
   writeFileSync(name, `${lines.join('\n')}\n`);
 }
 if (launch.relay !== undefined) await startRelay(launch.relay);
-await runToEnd(launch);
+await runAndExit(launch);

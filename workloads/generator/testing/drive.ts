@@ -1,10 +1,10 @@
 import type { Completion, Invocation } from '../../../src/contracts/client.ts';
-import type { Asked, Draw, Source } from '../../../src/contracts/workload.ts';
+import type { DrawRequest, Draw, OperationSource } from '../../../src/contracts/workload.ts';
 import { assert, assertNever } from '../../../src/lib/assert.ts';
 import { makeRandom, type Random } from '../../../src/lib/prng.ts';
 
 /** A completed operation. */
-export interface Done {
+export interface DrivenOperation {
   readonly client: number;
   readonly process: number;
   readonly invocation: Invocation;
@@ -13,7 +13,7 @@ export interface Done {
   readonly type: Completion['type'];
 }
 
-export interface Drive {
+export interface DriveOptions {
   readonly clients: number;
   readonly seed: string;
   /** The limit on drawn operations, for endless sources. */
@@ -23,33 +23,33 @@ export interface Drive {
 
 export interface Trace {
   /** The operations in invocation order. */
-  readonly operations: readonly Done[];
+  readonly operations: readonly DrivenOperation[];
   /** Whether the source reported that it is exhausted. */
   readonly isExhausted: boolean;
 }
 
 type State =
   | { readonly type: 'free' }
-  | { readonly type: 'busy'; readonly operation: Done }
+  | { readonly type: 'busy'; readonly operation: DrivenOperation }
   | { readonly type: 'waiting'; readonly untilNs: number; readonly orCompletion: boolean };
 
 const FREE: State = { type: 'free' };
 
 /** Runs a source in simulated time with clients whose operations take 1 to 20 ns. */
-export function drive(source: Source, options: Drive): Trace {
-  return new Driving(source, options).run();
+export function drive(source: OperationSource, options: DriveOptions): Trace {
+  return new SourceDriver(source, options).run();
 }
 
-class Driving {
-  readonly #source: Source;
-  readonly #options: Drive;
+class SourceDriver {
+  readonly #source: OperationSource;
+  readonly #options: DriveOptions;
   readonly #random: Random;
   readonly #states: State[];
   readonly #processes: number[];
-  readonly #operations: Done[] = [];
+  readonly #operations: DrivenOperation[] = [];
   #nowNs = 0;
 
-  constructor(source: Source, options: Drive) {
+  constructor(source: OperationSource, options: DriveOptions) {
     this.#source = source;
     this.#options = options;
     this.#random = makeRandom(`drive ${options.seed}`);
@@ -83,15 +83,18 @@ class Driving {
       // A waiting client may poll early, which must have no effect.
       const isEarly = state.type === 'waiting' && this.#random.float() < 0.3;
       if (state.type !== 'free' && !isEarly) continue;
-      const asked = { process: this.#processes[client] ?? -1, client, nowNs: this.#nowNs };
-      const draw = this.#source.next(asked);
+      const request = { process: this.#processes[client] ?? -1, client, nowNs: this.#nowNs };
+      const draw = this.#source.next(request);
       if (draw.type === 'done') return 'done';
-      this.#states[client] = this.#stateAfter(draw, asked);
+      this.#states[client] = this.#stateAfter(draw, request);
     }
     return 'polled';
   }
 
-  #stateAfter(draw: Exclude<Draw, { type: 'done' }>, { process, client, nowNs }: Asked): State {
+  #stateAfter(
+    draw: Exclude<Draw, { type: 'done' }>,
+    { process, client, nowNs }: DrawRequest,
+  ): State {
     if (draw.type === 'wait') {
       assert(draw.untilNs > nowNs, 'a wait ends in the future');
       assert(draw.untilNs < Infinity || draw.orCompletion, 'a wait can end');

@@ -1,10 +1,10 @@
 // Sources that make clients wait, for testing how the interpreter and the combinators handle waits.
-import type { Source } from '../../../src/contracts/workload.ts';
+import type { OperationSource } from '../../../src/contracts/workload.ts';
 import type { Random } from '../../../src/lib/prng.ts';
 import { DONE, WAIT_FOR_COMPLETION } from '../draws.ts';
 
 /** Spaces operations by a random time from 0 to twice `meanNs`. */
-export function stagger(meanNs: number, source: Source, random: Random): Source {
+export function stagger(meanNs: number, source: OperationSource, random: Random): OperationSource {
   let untilNs = -Infinity;
   return {
     next(request) {
@@ -16,7 +16,7 @@ export function stagger(meanNs: number, source: Source, random: Random): Source 
 }
 
 /** Runs the sources in order, each after all operations of the previous one have completed. */
-export function phases(...sources: Source[]): Source {
+export function phases(...sources: OperationSource[]): OperationSource {
   let pending = 0;
   return {
     next(request) {
@@ -36,7 +36,7 @@ export function phases(...sources: Source[]): Source {
 }
 
 /** Draws from `source` until an operation succeeds. */
-export function untilOk(source: Source): Source {
+export function untilOk(source: OperationSource): OperationSource {
   let isOk = false;
   return {
     next: (request) => (isOk ? DONE : source.next(request)),

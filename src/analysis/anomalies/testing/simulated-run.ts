@@ -14,7 +14,7 @@ import { workloads } from '../../../../workloads/index.ts';
 import type { Completion, Invocation } from '../../../contracts/client.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import { FinishedKeys } from '../../../harness/finished-keys.ts';
-import { askEveryNode } from '../../../harness/interpreter/final-reads.ts';
+import { readFromEveryNode } from '../../../harness/interpreter/final-reads.ts';
 import { interpret } from '../../../harness/interpreter/interpreter.ts';
 import { closedLoop } from '../../../harness/interpreter/pace.ts';
 import { LossCheck } from '../../../harness/loss-check.ts';
@@ -29,7 +29,7 @@ import { isRead, type SearchLimits } from '../relaxation.ts';
 import type { Violation } from '../violation.ts';
 
 /** The bugs of the simulated store. Rates are probabilities per operation. */
-export interface Flaws {
+export interface StoreFlaws {
   /** A read, even a final one, returns an earlier state. */
   readonly staleRate?: number;
   /** The client gets no response, whether or not the operation took effect. */
@@ -58,7 +58,7 @@ export interface SimulatedRun {
 }
 
 const NODES = ['n1', 'n2'].map(nodeId);
-const INVENTED = 987_654;
+const NEVER_WRITTEN_VALUE = 987_654;
 /** The clock stands still, so no search depends on the speed of the machine. */
 export const NO_LIMITS: SearchLimits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 28 };
 
@@ -66,7 +66,7 @@ export const NO_LIMITS: SearchLimits = { now: () => 0, leftNs: Infinity, memoryB
 export async function simulateRun(options: {
   readonly seed: string;
   readonly workload: string;
-  readonly flaws: Flaws;
+  readonly flaws: StoreFlaws;
   readonly durationNs?: number;
 }): Promise<SimulatedRun> {
   const { flaws, durationNs = SECOND } = options;
@@ -105,7 +105,7 @@ export async function simulateRun(options: {
     const isServed = !isLost || network.float() < 0.5;
     const completion = isServed ? store.perform(invocation, clock.now()) : undefined;
     await travel();
-    const isPlanted = JSON.stringify(completion ?? null).includes(String(INVENTED));
+    const isPlanted = JSON.stringify(completion ?? null).includes(String(NEVER_WRITTEN_VALUE));
     return completion && (!isLost || isPlanted) ? completion : { type: 'info', error: 'timeout' };
   };
   const ports = {
@@ -133,8 +133,8 @@ export async function simulateRun(options: {
     losses.beginFinalReads();
     const invocations = generator.finalReads();
     plannedReads = invocations.length * NODES.length;
-    await askEveryNode({ ...ports, invocations, firstProcess });
-    await losses.readFurther({ ...ports, convergeNs: 3 * SECOND });
+    await readFromEveryNode({ ...ports, invocations, firstProcess });
+    await losses.performExtraReads({ ...ports, convergeNs: 3 * SECOND });
   };
   await clock.drive(play());
   return { events, finalReadsNs, plannedReads, dropped: store.dropped, released };
@@ -172,14 +172,14 @@ function modelNamed(name: string): Model {
 class Store {
   readonly dropped: Invocation[] = [];
   readonly #model: Model;
-  readonly #flaws: Flaws;
+  readonly #flaws: StoreFlaws;
   readonly #random: Random;
   readonly #states = new Map<string | undefined, Json[]>();
   /** The write time of each version after the initial state. */
   readonly #times = new Map<string | undefined, number[]>();
   #reads = 0;
 
-  constructor(model: Model, flaws: Flaws, random: Random) {
+  constructor(model: Model, flaws: StoreFlaws, random: Random) {
     this.#model = model;
     this.#flaws = flaws;
     this.#random = random;
@@ -219,13 +219,13 @@ function respond({ f, value }: Invocation, state: Json): Json {
   if (f !== 'txn') return isRead({ f, input: value }) ? state : value;
   // The workload reads before it writes.
   return listOf(value).map((step) => {
-    const [word, key = null] = listOf(step);
-    const cell = listOf(state).find((each) => listOf(each)[0] === key);
-    return word === 'read' ? [word, key, listOf(cell)[1] ?? null] : step;
+    const [stepType, key = null] = listOf(step);
+    const entry = listOf(state).find((each) => listOf(each)[0] === key);
+    return stepType === 'read' ? [stepType, key, listOf(entry)[1] ?? null] : step;
   });
 }
 
 function corrupt(f: string, value: Json): Json {
-  if (f === 'txn') return listOf(value).map((step) => listOf(step).with(2, INVENTED));
-  return Array.isArray(value) ? [...listOf(value), INVENTED] : INVENTED;
+  if (f === 'txn') return listOf(value).map((step) => listOf(step).with(2, NEVER_WRITTEN_VALUE));
+  return Array.isArray(value) ? [...listOf(value), NEVER_WRITTEN_VALUE] : NEVER_WRITTEN_VALUE;
 }

@@ -13,31 +13,31 @@ import { ABORTED } from '../../../../checker/transactions/history.ts';
 import { FastTransactionReader } from '../../../../checker/transactions/index.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { type Source, streamSource } from '../byte-source.ts';
-import { type ReadHistory, type Reading, readInput, textOf } from '../read.ts';
-import { drawRecording, type Recording } from './draw-recording.ts';
-import { spell, type Spelled } from './spell.ts';
+import { type ByteSource, streamSource } from '../byte-source.ts';
+import { type ReadHistory, type HistoryReadSettings, readInput, decodeHead } from '../read.ts';
+import { generateRecording, type Recording } from './generate-recording.ts';
+import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
 /** The code path that a test case took, so that callers can assert coverage of all paths. */
-export type Path = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
+export type ReaderPath = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
 
-const INFERRING: Reading = { isIndependent: 'auto', isTransactional: 'auto' };
+const INFERRING: HistoryReadSettings = { isIndependent: 'auto', isTransactional: 'auto' };
 /** The bytes used to corrupt a text: all are significant in JSON or EDN. */
-const DAMAGE = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
+const CORRUPTING_BYTES = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
 
 /**
  * Serializes a random history in a random style and asserts that every reader returns the original
  * operations. If the fast reader accepts a corrupted text, the general reader must agree.
  */
-async function compareReaders(seed: string): Promise<Path> {
+async function compareReaders(seed: string): Promise<ReaderPath> {
   const random = makeRandom(seed);
-  const recording = drawRecording(random);
-  const spelled = spell(recording, random);
-  const bytes = new TextEncoder().encode(spelled.text);
+  const recording = generateRecording(random);
+  const serialized = serializeRecording(recording, random);
+  const bytes = new TextEncoder().encode(serialized.text);
   try {
     return recording.kind.endsWith('transactions')
-      ? await compareTransactions(recording, spelled, bytes, random)
-      : await compareObjects(recording, spelled, bytes);
+      ? await compareTransactions(recording, serialized, bytes, random)
+      : await compareObjects(recording, serialized, bytes);
   } catch (cause) {
     const text = new TextDecoder().decode(bytes).replace(/ {100,}/, ' ');
     throw new Error(`the readers disagree with seed ${seed}:\n${text}\n${String(cause)}`, {
@@ -46,32 +46,32 @@ async function compareReaders(seed: string): Promise<Path> {
   }
 }
 
-async function read(bytes: Uint8Array, reading: Reading): Promise<ReadHistory> {
-  const source = (): Promise<Source> =>
+async function read(bytes: Uint8Array, reading: HistoryReadSettings): Promise<ReadHistory> {
+  const source = (): Promise<ByteSource> =>
     streamSource(Readable.from([Buffer.from(bytes)]), bytes.length);
-  return readInput({ path: 'history', head: textOf(bytes), source }, { reading });
+  return readInput({ path: 'history', head: decodeHead(bytes), source }, { reading });
 }
 
 /** Disables all fast paths by setting an empty field mapping. */
-function general(reading: Reading): Reading {
+function disableFastPaths(reading: HistoryReadSettings): HistoryReadSettings {
   return { ...reading, mapping: {} };
 }
 
 async function compareObjects(
   { operations }: Recording,
-  spelled: Spelled,
+  serialized: SerializedHistory,
   bytes: Uint8Array,
-): Promise<Path> {
+): Promise<ReaderPath> {
   // Without a key field, only a read or a CAS shows that values are pairs.
   const showsKeys = operations.some(
     ({ f, key }) => f === 'read' || (f === 'cas' && !Array.isArray(key)),
   );
-  const reading: Reading = {
+  const reading: HistoryReadSettings = {
     ...INFERRING,
-    ...(spelled.format === 'edn' && { nil: 'absent' }),
-    ...(spelled.hasPairs && !showsKeys && { isIndependent: true }),
+    ...(serialized.format === 'edn' && { nil: 'absent' }),
+    ...(serialized.hasPairs && !showsKeys && { isIndependent: true }),
   };
-  const [fast, slow] = [await read(bytes, reading), await read(bytes, general(reading))];
+  const [fast, slow] = [await read(bytes, reading), await read(bytes, disableFastPaths(reading))];
   const viewOf = ({ columns, lines, failed }: ReadHistory) => ({
     failed,
     operations: new Table(columns)
@@ -97,7 +97,7 @@ async function compareObjects(
         input,
         output: outcome === 'ok' ? output : null,
         outcome,
-        client: spelled.nameOf(client),
+        client: serialized.nameOf(client),
       };
     }),
   );
@@ -114,20 +114,20 @@ async function compareObjects(
 
 async function compareTransactions(
   { operations }: Recording,
-  spelled: Spelled,
+  serialized: SerializedHistory,
   bytes: Uint8Array,
   random: Random,
-): Promise<Path> {
+): Promise<ReaderPath> {
   const isDamaged = random.float() < 0.3;
   if (isDamaged) {
     // Skip the padding, which makes up most of a padded text.
-    const places = [...bytes.keys()].filter((at) => bytes[at] !== 0x20 || bytes[at + 1] !== 0x20);
-    bytes[random.pick(places)] = random.pick([...DAMAGE]);
+    const offsets = [...bytes.keys()].filter((at) => bytes[at] !== 0x20 || bytes[at + 1] !== 0x20);
+    bytes[random.pick(offsets)] = random.pick([...CORRUPTING_BYTES]);
   }
   const fast = readFast(bytes, random);
   if (isDamaged && fast === undefined) return 'damaged, declined';
-  const reading: Reading = { ...INFERRING, nil: 'absent', isTransactional: true };
-  const slow = transactionsIn(await read(bytes, general(reading)));
+  const reading: HistoryReadSettings = { ...INFERRING, nil: 'absent', isTransactional: true };
+  const slow = transactionsIn(await read(bytes, disableFastPaths(reading)));
   deepStrictEqual(viewOf(transactionsIn(await read(bytes, reading))), viewOf(slow));
   if (fast !== undefined) deepStrictEqual(viewOf(fast), viewOf(slow));
   if (isDamaged) return 'damaged, fast';
@@ -140,12 +140,12 @@ async function compareTransactions(
   const failed = operations.filter(({ outcome }) => outcome === 'fail');
   deepStrictEqual(
     stepsOf(slow, rows),
-    happened.map((its) => expected(its, spelled)),
+    happened.map((its) => describeExpected(its, serialized)),
   );
   // The position of an aborted transaction has no meaning.
   deepStrictEqual(
     stepsOf(slow, aborted).toSorted(),
-    failed.map((its) => expected(its, spelled)).toSorted(),
+    failed.map((its) => describeExpected(its, serialized)).toSorted(),
   );
   deepStrictEqual(
     rows.map((a) => rows.map((b) => (slow.complete[a] as number) < (slow.invoke[b] as number))),
@@ -179,9 +179,9 @@ function viewOf(history: TransactionHistory) {
   }));
 }
 
-function expected(
+function describeExpected(
   { client, outcome, input, output }: Recording['operations'][number],
-  spelled: Spelled,
+  serialized: SerializedHistory,
 ): string {
   const name = (value: Json = null): string => {
     if (value === null) return 'nil';
@@ -198,14 +198,14 @@ function expected(
     },
   );
   const fate = { ok: '', fail: ' (aborted)', info: ' (outcome unknown)' }[outcome];
-  return `process ${spelled.nameOf(client)}: ${steps.join(', ')}${fate}`;
+  return `process ${serialized.nameOf(client)}: ${steps.join(', ')}${fate}`;
 }
 
 /** Runs `count` random cases and returns how many took each code path. */
 export async function compareMany(
   seed: string,
   count: number,
-): Promise<Readonly<Record<Path, number>>> {
+): Promise<Readonly<Record<ReaderPath, number>>> {
   const paths = { objects: 0, fast: 0, declined: 0, 'damaged, fast': 0, 'damaged, declined': 0 };
   for (let i = 0; i < count; i++) paths[await compareReaders(`${seed}/${i}`)]++;
   return paths;

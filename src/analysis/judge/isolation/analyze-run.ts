@@ -1,10 +1,10 @@
 import { assert } from '../../../lib/assert.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { IsolationInterpretation } from '../../../results/interpretation.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX } from '../allowance.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX } from '../analysis-budget.ts';
 import type { AnalysisRequest, ModelAnalysis } from '../analysis.ts';
 import { judgeRun } from './judge.ts';
-import { taskOf } from './verdict.ts';
+import { makeIsolationTask } from './verdict.ts';
 
 /**
  * Checks the transactions of a run directory in the same way as the run did.
@@ -37,7 +37,7 @@ export async function analyzeRun(
   }
   const [path] = paths;
   assert(path !== undefined && run !== undefined, 'a run has a history');
-  const task = taskOf(path, run.model, interpretation);
+  const task = makeIsolationTask(path, run.model, interpretation);
   const verdict = await judgeRun(task, { budgetNs, memoryBytesMax, signal });
   return { type: 'model', interpretation, verdict, remarks: [] };
 }

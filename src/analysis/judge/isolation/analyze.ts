@@ -3,8 +3,8 @@ import { withoutNilReads } from '../../../../checker/transactions/index.ts';
 import type { ReadTransactions } from '../../histories/transactions.ts';
 import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { worstAnomalySentence } from '../../../results/run-isolation.ts';
-import { Allowance, ReadingStopped } from '../allowance.ts';
+import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
+import { AnalysisBudget, ReadingStopped } from '../analysis-budget.ts';
 import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analysis.ts';
 import type { LoadedTransactions } from './load.ts';
 import { decideLevels } from './decide.ts';
@@ -15,7 +15,7 @@ const EXTRA_NS_MAX = 5 * SECOND;
 export async function analyzeTransactions(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
-  allowance: Allowance,
+  allowance: AnalysisBudget,
 ): Promise<IsolationAnalysis> {
   const { interpretation } = loaded;
   const { name, isVerified, clockErrorNs = 0 } = request;
@@ -31,7 +31,9 @@ export async function analyzeTransactions(
     );
     const times = { readNs: allowance.readNs, elapsedNs: allowance.now() - begin, verifyNs };
     const hints = result.anomalies.some((anomaly) => anomaly.name === 'unwritten-element')
-      ? await (await import('./unwritten.ts')).hintsOnUnwritten(read.history, request, allowance)
+      ? await (
+          await import('./unwritten.ts')
+        ).suggestFlagsForUnwritten(read.history, request, allowance)
       : [];
     const undecided = result.valid === 'unknown' && ({ undecided: 'budget' } as const);
     const remarks = [...read.remarks, ...hints];
@@ -47,14 +49,16 @@ export async function analyzeTransactions(
   };
   const exact = await judge(loaded.read);
   if (clockErrorNs > 0 && exact.result.valid === false) {
-    const apart = await judge(await loaded.withSlack(clockErrorNs));
-    return apart.result.valid === true ? explainedByClocks(exact, apart, clockErrorNs) : apart;
+    const withClockError = await judge(await loaded.withSlack(clockErrorNs));
+    return withClockError.result.valid === true
+      ? markUnknownDueToClocks(exact, withClockError, clockErrorNs)
+      : withClockError;
   }
   if (interpretation.objects !== 'registers' || interpretation.decidedBy !== 'shape') return exact;
   const isBrokenByNil =
-    exact.result.valid === false && (await dependsOnNil(loaded, extra(allowance)));
+    exact.result.valid === false && (await dependsOnNil(loaded, makeExtraBudget(allowance)));
   const needsModel = request.needsModelVerdict === true && exact.result.valid !== 'unknown';
-  const byModel = needsModel ? await modelVerdict(loaded, request, allowance) : undefined;
+  const byModel = needsModel ? await checkWithModel(loaded, request, allowance) : undefined;
   return {
     ...exact,
     isBrokenByNil,
@@ -62,33 +66,36 @@ export async function analyzeTransactions(
   };
 }
 
-function extra({ leftNs, memoryBytesMax, signal, now }: Allowance): Allowance {
+function makeExtraBudget({ leftNs, memoryBytesMax, signal, now }: AnalysisBudget): AnalysisBudget {
   const budgetNs = Math.min(leftNs, EXTRA_NS_MAX);
-  return new Allowance({ budgetNs, memoryBytesMax, signal, now, freeReadNs: 0 });
+  return new AnalysisBudget({ budgetNs, memoryBytesMax, signal, now, freeReadNs: 0 });
 }
 
 /** Marks levels as unknown if clock error can explain their violations. */
-function explainedByClocks(
+function markUnknownDueToClocks(
   exact: IsolationAnalysis,
-  apart: IsolationAnalysis,
+  withClockError: IsolationAnalysis,
   clockErrorNs: number,
 ): IsolationAnalysis {
-  const entries = Object.entries(apart.result.levels).map(([level, valid]) => [
+  const entries = Object.entries(withClockError.result.levels).map(([level, valid]) => [
     level,
     valid === exact.result.levels[level as IsolationResult['isolation']] ? valid : 'unknown',
   ]);
   const levels = Object.fromEntries(entries) as IsolationResult['levels'];
   const caveat =
     'with synchronized clocks the level would be violated ' +
-    `(${worstAnomalySentence(exact.result)}); a clock error of ` +
+    `(${formatWorstAnomaly(exact.result)}); a clock error of ` +
     `${formatDuration(clockErrorNs)} explains this`;
   const { strongest } = exact.result;
-  const result = { ...apart.result, valid: 'unknown', levels, strongest, caveat } as const;
-  return { ...apart, result, undecided: 'clocks' };
+  const result = { ...withClockError.result, valid: 'unknown', levels, strongest, caveat } as const;
+  return { ...withClockError, result, undecided: 'clocks' };
 }
 
 /** Whether the level would hold if nil reads meant "unknown value", as they do in Knossos. */
-async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): Promise<boolean> {
+async function dependsOnNil(
+  loaded: LoadedTransactions,
+  allowance: AnalysisBudget,
+): Promise<boolean> {
   if (!(await loaded.overridesNil())) return false;
   const history = withoutNilReads(loaded.read.history);
   const { isolation } = loaded.interpretation;
@@ -97,15 +104,15 @@ async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): P
 }
 
 /** Also checks with `multi-register`, because scripts rely on that model's JSON and files. */
-async function modelVerdict(
+async function checkWithModel(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
-  allowance: Allowance,
+  allowance: AnalysisBudget,
 ): Promise<ModelAnalysis | undefined> {
   const { analyzeOperations } = await import('../analyze-operations.ts');
   try {
     const operations = await loaded.asOperations();
-    return await analyzeOperations(operations, request, extra(allowance));
+    return await analyzeOperations(operations, request, makeExtraBudget(allowance));
   } catch (error) {
     // The model accepts fewer transaction notations than the isolation checker.
     if (error instanceof ReadingStopped || error instanceof UserError) return undefined;

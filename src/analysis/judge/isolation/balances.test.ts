@@ -8,7 +8,7 @@ import type {
 import { recordPlanted } from '../../../dev/testing/record-planted.ts';
 import { BalanceCheck } from './balances.ts';
 
-function judged(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
+function checkBalances(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
   const check = new BalanceCheck();
   for (const event of events) check.add(event);
   return check.finish(level);
@@ -26,7 +26,7 @@ test.each([
 ] as const)(
   'the bank workload on store %s satisfies %s: %s, with the anomalies %j',
   async (store, level, valid, names) => {
-    const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
+    const result = checkBalances(await recordPlanted({ store, workload: 'bank' }), level);
     expect(result.anomalies.map(({ name }) => name)).toEqual(names);
     expect(result).toMatchObject({ valid, strongest: [] });
     expect(Object.values(result.levels)).not.toContain(true);
@@ -53,7 +53,7 @@ test.each([
     const events = steps.map(([process, type, value], index) => {
       return { index, time: index, process, type, f: 'txn', key: 'k0', value };
     });
-    expect(judged(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
+    expect(checkBalances(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
   },
 );
 
@@ -104,7 +104,7 @@ test.each([
       return { index: 2 * i + j, time: 0, process: 0, type, f: 'txn', key: 'k0', value };
     }),
   );
-  expect(judged(events, 'snapshot-isolation').valid).toBe(valid);
+  expect(checkBalances(events, 'snapshot-isolation').valid).toBe(valid);
 });
 
 test.each([
@@ -121,6 +121,6 @@ test.each([
     const events = (['invoke', 'ok', 'invoke', end] as const).map((type, index) => {
       return { index, time: index, process: 0, type, f: 'txn', key: 'k0', value };
     });
-    expect(judged(events, 'serializable').anomalies).toMatchObject(anomalies);
+    expect(checkBalances(events, 'serializable').anomalies).toMatchObject(anomalies);
   },
 );

@@ -4,12 +4,12 @@ import type {
   IsolationResult,
   Json,
 } from '../../../../checker/index.ts';
-import { type Found, refutedBy } from './verdict.ts';
+import { type FoundAnomalies, resultFromAnomalies } from './verdict.ts';
 
-type Part = readonly [word: string, account: string, balance: Json];
+type BalanceStep = readonly [word: string, account: string, balance: Json];
 
 /** The weakest levels that forbid each anomaly, the worst anomaly first. */
-const BREAKS = {
+const VIOLATED_LEVELS = {
   'unwritten-balance': ['read-uncommitted'],
   G1a: ['read-committed'],
   'wrong-total': ['snapshot-isolation', 'repeatable-read'],
@@ -20,7 +20,7 @@ const CAVEAT =
   'only balances were checked; they can refute an isolation level, but proving one requires the list-append workload';
 
 /** The uses of one balance value in one account. Several transactions may write the same value. */
-interface Written {
+interface WrittenBalance {
   /** The number of transactions that wrote this balance and have not aborted. */
   writers: number;
   aborted?: HistoryEvent;
@@ -47,10 +47,10 @@ export class BalanceCheck {
   /** The opening total of each bank. */
   readonly #totals = new Map<string | undefined, number>();
   /** Keyed by `describeBalance`. */
-  readonly #written = new Map<string, Written>();
+  readonly #written = new Map<string, WrittenBalance>();
   /** The committed transactions that found an account absent, keyed by `describeAccount`. */
   readonly #openers = new Map<string, HistoryEvent[]>();
-  readonly #found = new Map<string, Found['anomalies'][number]>();
+  readonly #found = new Map<string, FoundAnomalies['anomalies'][number]>();
 
   add(event: HistoryEvent): void {
     if (event.process === 'nemesis') return;
@@ -63,10 +63,10 @@ export class BalanceCheck {
     this.#counts[isAborted ? 'failed' : 'completed']++;
     if (isAborted) return this.#abort(invoke);
     this.#read({ ...invoke, value: event.value });
-    for (const part of partsOf(invoke, 'if')) {
+    for (const part of selectSteps(invoke, 'if')) {
       if (part[2] !== null) this.#observe(invoke, part)?.replacers.push(invoke);
       else {
-        const account = accountOf(invoke, part);
+        const account = describeAccount(invoke, part);
         if (this.#openers.get(account)?.push(invoke) === undefined)
           this.#openers.set(account, [invoke]);
       }
@@ -77,59 +77,66 @@ export class BalanceCheck {
   finish(isolation: IsolationLevel): IsolationResult {
     for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
       if (writers > 0 && replacers.length > writers) {
-        const sentence = `${replacers.length} transfers each read ${balance} and overwrote it, but only ${writers} wrote that balance`;
-        this.#note('lost-update', sentence, replacers);
+        const explanation = `${replacers.length} transfers each read ${balance} and overwrote it, but only ${writers} wrote that balance`;
+        this.#note('lost-update', explanation, replacers);
       }
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
-      const sentence = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
-      this.#note('G1a', sentence, [reader, aborted]);
+      const explanation = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
+      this.#note('G1a', explanation, [reader, aborted]);
     }
     for (const [account, openers] of this.#openers) {
       if (openers.length < 2) continue;
-      const sentence = `${openers.length} transactions each found ${account} absent and opened it`;
-      this.#note('lost-update', sentence, openers);
+      const explanation = `${openers.length} transactions each found ${account} absent and opened it`;
+      this.#note('lost-update', explanation, openers);
     }
-    const anomalies = Object.keys(BREAKS).flatMap((name) => this.#found.get(name) ?? []);
-    const result = { ...refutedBy({ ...this.#counts, anomalies }, isolation), caveat: CAVEAT };
+    const anomalies = Object.keys(VIOLATED_LEVELS).flatMap((name) => this.#found.get(name) ?? []);
+    const result = {
+      ...resultFromAnomalies({ ...this.#counts, anomalies }, isolation),
+      caveat: CAVEAT,
+    };
     return { ...result, valid: result.valid !== false };
   }
 
   #begin(invoke: HistoryEvent): void {
     this.#pending.set(invoke.process, invoke);
     this.#counts.crashed++;
-    const writes = partsOf(invoke, 'write');
-    const isOpening = partsOf(invoke, 'if').some(([, , balance]) => balance === null);
-    if (isOpening) this.#totals.set(invoke.key, sumOf(writes));
+    const writes = selectSteps(invoke, 'write');
+    const isOpening = selectSteps(invoke, 'if').some(([, , balance]) => balance === null);
+    if (isOpening) this.#totals.set(invoke.key, sumBalances(writes));
     for (const part of writes) {
-      const written = this.#written.get(balanceOf(invoke, part)) ?? { writers: 0, replacers: [] };
+      const written = this.#written.get(describeBalance(invoke, part)) ?? {
+        writers: 0,
+        replacers: [],
+      };
       written.writers++;
-      this.#written.set(balanceOf(invoke, part), written);
+      this.#written.set(describeBalance(invoke, part), written);
     }
   }
 
   #abort(invoke: HistoryEvent): void {
-    for (const part of partsOf(invoke, 'write')) {
-      const written = this.#written.get(balanceOf(invoke, part));
+    for (const part of selectSteps(invoke, 'write')) {
+      const written = this.#written.get(describeBalance(invoke, part));
       if (written !== undefined && --written.writers === 0) written.aborted = invoke;
     }
   }
 
   #read(reader: HistoryEvent): void {
-    const reads = partsOf(reader, 'read');
+    const reads = selectSteps(reader, 'read');
     const open = reads.filter(([, , balance]) => balance !== null);
     if (open.length === 0) return;
     for (const part of open) this.#observe(reader, part);
     const total = this.#totals.get(reader.key);
-    if (total === undefined || (sumOf(open) === total && open.length === reads.length)) return;
-    const sentence =
-      `T1 found ${sumOf(open)} in ${open.length} accounts of bank ${reader.key}, ` +
+    if (total === undefined || (sumBalances(open) === total && open.length === reads.length))
+      return;
+    const explanation =
+      `T1 found ${sumBalances(open)} in ${open.length} accounts of bank ${reader.key}, ` +
       `which was opened with ${total} in ${reads.length} accounts`;
-    this.#note('wrong-total', sentence, [reader]);
+    this.#note('wrong-total', explanation, [reader]);
   }
 
   /** Records that a committed transaction found a balance. */
-  #observe(reader: HistoryEvent, part: Part): Written | undefined {
-    const balance = balanceOf(reader, part);
+  #observe(reader: HistoryEvent, part: BalanceStep): WrittenBalance | undefined {
+    const balance = describeBalance(reader, part);
     const written = this.#written.get(balance);
     if (written !== undefined) written.reader ??= reader;
     else
@@ -139,14 +146,18 @@ export class BalanceCheck {
     return written;
   }
 
-  #note(name: keyof typeof BREAKS, sentence: string, events: readonly HistoryEvent[]): void {
+  #note(
+    name: keyof typeof VIOLATED_LEVELS,
+    explanation: string,
+    events: readonly HistoryEvent[],
+  ): void {
     const known = this.#found.get(name) ?? {
       name,
       knownAs: null,
-      breaks: BREAKS[name],
+      breaks: VIOLATED_LEVELS[name],
       transactions: events.map(describe),
       lines: events.map(lineOf),
-      sentences: [sentence],
+      sentences: [explanation],
       reasons: [],
       edges: [],
       count: 0,
@@ -155,21 +166,21 @@ export class BalanceCheck {
   }
 }
 
-function partsOf({ value }: HistoryEvent, word?: string): readonly Part[] {
-  const parts = Array.isArray(value) ? (value as readonly Part[]) : [];
-  return parts.filter((part) => word === undefined || part[0] === word);
+function selectSteps({ value }: HistoryEvent, stepType?: string): readonly BalanceStep[] {
+  const parts = Array.isArray(value) ? (value as readonly BalanceStep[]) : [];
+  return parts.filter((part) => stepType === undefined || part[0] === stepType);
 }
 
-function sumOf(parts: readonly Part[]): number {
+function sumBalances(parts: readonly BalanceStep[]): number {
   return parts.reduce((sum, [, , balance]) => sum + Number(balance), 0);
 }
 
-function accountOf({ key }: HistoryEvent, [, account]: Part): string {
+function describeAccount({ key }: HistoryEvent, [, account]: BalanceStep): string {
   return `account ${account} of bank ${key}`;
 }
 
-function balanceOf(event: HistoryEvent, part: Part): string {
-  return `${JSON.stringify(part[2])} in ${accountOf(event, part)}`;
+function describeBalance(event: HistoryEvent, part: BalanceStep): string {
+  return `${JSON.stringify(part[2])} in ${describeAccount(event, part)}`;
 }
 
 function lineOf({ index }: HistoryEvent): number {
@@ -177,6 +188,8 @@ function lineOf({ index }: HistoryEvent): number {
 }
 
 function describe(event: HistoryEvent): string {
-  const parts = partsOf(event).map(([word, name, its]) => `${word} ${name} ${JSON.stringify(its)}`);
+  const parts = selectSteps(event).map(
+    ([stepType, name, its]) => `${stepType} ${name} ${JSON.stringify(its)}`,
+  );
   return `line ${lineOf(event)}, process ${event.process}: ${parts.join(', ')}`;
 }

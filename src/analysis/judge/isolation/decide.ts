@@ -5,21 +5,24 @@ import type {
   TransactionHistory,
 } from '../../../../checker/index.ts';
 import { decideIsolation } from '../../../../checker/transactions/index.ts';
-import { noTransactions } from '../../histories/transactions.ts';
+import { notTransactionsError } from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { Allowance } from '../allowance.ts';
+import type { AnalysisBudget } from '../analysis-budget.ts';
 
 /** The interval for yielding to the event loop, so that signals are handled. */
-const TURN_NS = 20 * MILLISECOND;
+const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 
 /** Runs a generator to completion, yielding to the event loop. The task must enforce the budget. */
-export async function inTurns<T>(task: Generator<void, T>, { now }: Allowance): Promise<T> {
-  for (let turnEnds = now() + TURN_NS; ;) {
+export async function runCooperatively<T>(
+  task: Generator<void, T>,
+  { now }: AnalysisBudget,
+): Promise<T> {
+  for (let turnEnds = now() + YIELD_INTERVAL_NS; ;) {
     const step = task.next();
     if (step.done === true) return step.value;
     if (now() < turnEnds) continue;
     await setImmediate();
-    turnEnds = now() + TURN_NS;
+    turnEnds = now() + YIELD_INTERVAL_NS;
   }
 }
 
@@ -33,7 +36,7 @@ export async function decideLevels(
   name: string,
   history: TransactionHistory,
   isolation: IsolationLevel,
-  allowance: Allowance,
+  allowance: AnalysisBudget,
   isVerified = true,
 ): Promise<{ readonly result: IsolationResult; readonly verifyNs: number }> {
   const { now, memoryBytesMax } = allowance;
@@ -44,7 +47,7 @@ export async function decideLevels(
     isOver: () => allowance.exhaustion() !== undefined,
     onDecided: () => void (decided = now()),
   });
-  const result = await inTurns(task, allowance);
-  if ('message' in result) throw noTransactions(name, result);
+  const result = await runCooperatively(task, allowance);
+  if ('message' in result) throw notTransactionsError(name, result);
   return { result, verifyNs: decided === undefined ? 0 : now() - decided };
 }

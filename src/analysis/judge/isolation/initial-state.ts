@@ -1,8 +1,8 @@
 import type { Json } from '../../../../checker/index.ts';
-import type { FirstStates } from '../../histories/read.ts';
+import type { InitialStates } from '../../histories/read.ts';
 import type { ReadTransactions } from '../../histories/transactions.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { CellStates, remarksOnUnusedKeys } from '../cell-states.ts';
+import { CellStates, noteUnusedKeys } from '../cell-states.ts';
 
 /**
  * Adds the `--initial` states to a transaction history.
@@ -12,7 +12,7 @@ import { CellStates, remarksOnUnusedKeys } from '../cell-states.ts';
  */
 export function withInitialState(
   read: ReadTransactions,
-  states: FirstStates | undefined,
+  states: InitialStates | undefined,
   hasEventKeys: boolean,
 ): ReadTransactions {
   if (states === undefined) return read;
@@ -29,7 +29,7 @@ export function withInitialState(
     if (first?.type === 'unknown') initial.set(key, 'unknown');
     if (first?.type !== 'known' || first.state === null) continue;
     const { state } = first;
-    if (!hasRegisters && !Array.isArray(state)) throw noList(state);
+    if (!hasRegisters && !Array.isArray(state)) throw notAListError(state);
     const elements = hasRegisters ? [state] : (state as readonly Json[]);
     if (elements.length > 0)
       initial.set(
@@ -37,11 +37,11 @@ export function withInitialState(
         elements.map((element) => values.id(element)),
       );
   }
-  const remarks = [...read.remarks, ...remarksOnUnusedKeys(states, cells.used)];
+  const remarks = [...read.remarks, ...noteUnusedKeys(states, cells.used)];
   return { ...read, history: { ...history, initial }, remarks };
 }
 
-function noList(state: Json): UserError {
+function notAListError(state: Json): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E276',

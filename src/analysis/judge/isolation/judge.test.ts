@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { SECOND } from '../../../lib/duration.ts';
-import { linesOf, recordPlanted } from '../../../dev/testing/record-planted.ts';
+import { formatJsonLines, recordPlanted } from '../../../dev/testing/record-planted.ts';
 import { judgeRun } from './judge.ts';
 import { IsolationJudge } from './running-judge.ts';
 import type { IsolationTask } from './verdict.ts';
@@ -17,7 +17,7 @@ async function taskOf(store: string, length = Infinity): Promise<IsolationTask> 
   const path = join(directory, `${store}.jsonl`);
   writeFileSync(
     path,
-    linesOf(await recordPlanted({ store, workload: 'write-skew' })).slice(0, length),
+    formatJsonLines(await recordPlanted({ store, workload: 'write-skew' })).slice(0, length),
   );
   return { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' };
 }

@@ -1,8 +1,8 @@
 import { addAbortListener } from 'node:events';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
-import { type Conversation, Thread, ThreadLostError } from '../../../lib/threads/thread.ts';
-import { type Counts, type IsolationTask, partialVerdict } from './verdict.ts';
+import { type ThreadProtocol, Thread, ThreadLostError } from '../../../lib/threads/thread.ts';
+import { type TransactionCounts, type IsolationTask, partialVerdict } from './verdict.ts';
 
 const PROGRAM = new URL('./thread.ts', import.meta.url);
 const MEBIBYTE = 1024 ** 2;
@@ -20,10 +20,10 @@ export interface IsolationBudget {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface IsolationThread extends Conversation {
+export interface IsolationThread extends ThreadProtocol {
   readonly question: IsolationTask & Omit<IsolationBudget, 'signal'>;
   readonly answer: JudgeVerdict;
-  readonly progress: Counts;
+  readonly progress: TransactionCounts;
 }
 
 /**
@@ -36,18 +36,18 @@ export async function judgeRun(
   { signal, ...budget }: IsolationBudget,
 ): Promise<JudgeVerdict> {
   const begin = performance.now();
-  let counts: Counts = { completed: 0, crashed: 0, failed: 0 };
+  let counts: TransactionCounts = { completed: 0, crashed: 0, failed: 0 };
   await using thread: Thread<IsolationThread> = new Thread(PROGRAM, {
     name: 'isolation',
     heapMebibytesMax: Math.max(HEAP_MEBIBYTES_MIN, Math.ceil(budget.memoryBytesMax / MEBIBYTE)),
     onProgress(read) {
       counts = read;
-      thread.expectAnswer(budget.budgetNs + GRACE_NS);
+      thread.setResponseTimeout(budget.budgetNs + GRACE_NS);
     },
   });
   using _listening = signal && addAbortListener(signal, () => void thread[Symbol.asyncDispose]());
   try {
-    return await thread.ask({ ...task, ...budget });
+    return await thread.request({ ...task, ...budget });
   } catch (error) {
     if (!(error instanceof ThreadLostError) || error.reason === 'ended') throw error;
     const reason = error.reason === 'disposed' ? 'interrupted' : error.reason;

@@ -1,24 +1,24 @@
 import { includesIsolation } from '../../../../checker/startup.ts';
 import type { MergedHistory } from '../../histories/merged.ts';
-import type { Reading } from '../../histories/read.ts';
+import type { HistoryReadSettings } from '../../histories/read.ts';
 import {
-  noTransactions,
+  notTransactionsError,
   type ReadTransactions,
-  transactionsIn,
+  convertToTransactions,
 } from '../../histories/transactions.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { IsolationInterpretation } from '../../../results/interpretation.ts';
-import { STRICT } from '../interpretation.ts';
+import { STRICT_SERIALIZABLE } from '../interpretation.ts';
 import {
   type LoadedOperations,
   loadForModel,
   type LoadRequest,
-  noRealTime,
-  readingFor,
+  noRealTimeError,
+  makeReadOptions,
 } from '../load-operations.ts';
-import type { Logs } from '../logs.ts';
+import type { HistoryFiles } from '../history-files.ts';
 import { withInitialState } from './initial-state.ts';
-import { meaningOfZero, needsModel } from './shape.ts';
+import { inferZeroMeaning, needsModel } from './shape.ts';
 
 /** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
@@ -37,33 +37,36 @@ export interface LoadedTransactions {
  * (`isRequired`), its shape may still select a model. Throws like `loadHistory`.
  */
 export async function loadTransactions(
-  logs: Logs,
+  logs: HistoryFiles,
   request: LoadRequest,
   isRequired: boolean,
 ): Promise<LoadedOperations | LoadedTransactions> {
   const { name, engine, reading } = request;
   const { guard } = logs;
-  const byModel = readingFor(request);
+  const byModel = makeReadOptions(request);
   // In Elle histories, a read of nil means that the key was absent.
-  const byElle = async (): Promise<Reading> => ({
+  const byElle = async (): Promise<HistoryReadSettings> => ({
     ...byModel,
     ...((await logs.isNilUnknown(reading)) && { nil: 'absent' }),
     ...(isRequired && { isTransactional: true }),
   });
-  const convert = (merged: MergedHistory, slackNs: number): ReturnType<typeof transactionsIn> =>
-    transactionsIn(
+  const convert = (
+    merged: MergedHistory,
+    slackNs: number,
+  ): ReturnType<typeof convertToTransactions> =>
+    convertToTransactions(
       guard(() => merged.ordered(slackNs)),
       guard,
     );
   let hasEventKeys = false;
-  let read = await logs.readPlain(reading);
+  let read = await logs.readFast(reading);
   if (read === undefined) {
     const merged = await logs.read(await byElle());
     if (!isRequired && merged.shape?.isTransactional !== true)
       return loadForModel(logs, request, byModel);
     const converted = await convert(merged, 0);
     if ('message' in converted) {
-      if (isRequired || converted.hasLists) throw noTransactions(name, converted);
+      if (isRequired || converted.hasLists) throw notTransactionsError(name, converted);
       // Other steps, such as comparisons, may belong to a model like `txn-kv`.
       return loadForModel(logs, request, { ...byModel, isTransactional: false });
     }
@@ -73,7 +76,8 @@ export async function loadTransactions(
   if (!isRequired && history.hasRegisters === true) {
     const hasModelFlag = engine !== undefined || reading.nil === 'unknown';
     if (hasModelFlag || guard(() => needsModel(name, history, { reading, hasEventKeys }))) {
-      const isZeroValue = meaningOfZero(history) === 'value' && !(await logs.isNilUnknown(reading));
+      const isZeroValue =
+        inferZeroMeaning(history) === 'value' && !(await logs.isNilUnknown(reading));
       return loadForModel(logs, request, byModel, { isZeroValue });
     }
   }
@@ -83,7 +87,7 @@ export async function loadTransactions(
     read: withInitialState(read, reading.firstStates, hasEventKeys),
     async withSlack(slackNs) {
       const apart = await convert(await logs.read(await byElle()), slackNs);
-      if ('message' in apart) throw noTransactions(name, apart);
+      if ('message' in apart) throw notTransactionsError(name, apart);
       return withInitialState(apart, reading.firstStates, hasEventKeys);
     },
     overridesNil: () => logs.isNilUnknown(reading),
@@ -98,7 +102,7 @@ function interpret(
   isRequired: boolean,
 ): IsolationInterpretation {
   const { name, choice, engine } = request;
-  const { isolation = STRICT } = choice;
+  const { isolation = STRICT_SERIALIZABLE } = choice;
   const objects = history.hasRegisters === true ? 'registers' : 'lists';
   if (engine !== undefined) throw notApplicable('--engine', name);
   if (request.reading.nil === 'unknown') throw notApplicable('--nil unknown', name);
@@ -113,7 +117,7 @@ function interpret(
   }
   const hasRealTime = history.lacksRealTime !== true;
   if (!hasRealTime && includesIsolation(isolation, 'strong-snapshot-isolation')) {
-    throw noRealTime(name, isolation);
+    throw noRealTimeError(name, isolation);
   }
   return {
     type: 'isolation',

@@ -2,21 +2,21 @@ import { existsSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { assert } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { worstAnomalySentence } from '../../../results/run-isolation.ts';
+import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import type { Violation } from '../live-judge.ts';
 import { type IsolationBudget, judgeRun } from './judge.ts';
-import { type Found, type IsolationTask, partialVerdict } from './verdict.ts';
+import { type FoundAnomalies, type IsolationTask, partialVerdict } from './verdict.ts';
 
 /** The pause between live checks, as a multiple of the duration of the last check. */
-const REST_FACTOR = 3;
-const REST_NS_MIN = 2 * SECOND;
+const PAUSE_FACTOR = 3;
+const PAUSE_NS_MIN = 2 * SECOND;
 /**
  * A live check's budget is a constant plus this multiple of the read time, which grows with the
  * history.
  */
-const LOOK_READ_FACTOR = 3;
-const LOOK_BUDGET_NS = SECOND;
+const LIVE_CHECK_READ_FACTOR = 3;
+const LIVE_CHECK_BUDGET_NS = SECOND;
 
 export interface IsolationJudgeOptions {
   /** Whether to also check for violations while the history grows. */
@@ -39,7 +39,7 @@ export class IsolationJudge implements AsyncDisposable {
   readonly #ended = new AbortController();
   readonly #watching: Promise<void> | undefined;
   /** The result of the live check that found `violation`. */
-  #seen: Found | undefined;
+  #seen: FoundAnomalies | undefined;
   violation: Violation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
 
@@ -79,15 +79,15 @@ export class IsolationJudge implements AsyncDisposable {
   async #watch({ now, memoryBytesMax }: IsolationJudgeOptions): Promise<void> {
     const { signal } = this.#ended;
     const limits = { freeReadNs: Infinity, memoryBytesMax, signal };
-    let budgetNs = LOOK_BUDGET_NS;
-    for (let restNs = REST_NS_MIN; this.violation === undefined;) {
+    let budgetNs = LIVE_CHECK_BUDGET_NS;
+    for (let restNs = PAUSE_NS_MIN; this.violation === undefined;) {
       await setTimeout(restNs / MILLISECOND, undefined, { signal });
       if (!existsSync(this.#task.path)) continue;
       const time = now();
       const verdict = await judgeRun(this.#task, { ...limits, budgetNs });
-      budgetNs = LOOK_BUDGET_NS + LOOK_READ_FACTOR * verdict.readNs;
-      restNs = Math.max(REST_NS_MIN, REST_FACTOR * (verdict.readNs + verdict.elapsedNs));
-      const sentence = worstAnomalySentence(verdict.transactions);
+      budgetNs = LIVE_CHECK_BUDGET_NS + LIVE_CHECK_READ_FACTOR * verdict.readNs;
+      restNs = Math.max(PAUSE_NS_MIN, PAUSE_FACTOR * (verdict.readNs + verdict.elapsedNs));
+      const sentence = formatWorstAnomaly(verdict.transactions);
       if (sentence === undefined) continue;
       this.#seen = verdict.transactions;
       this.violation = { key: null, sentence, time };

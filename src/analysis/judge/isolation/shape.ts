@@ -5,7 +5,7 @@ import {
   type RecordedTransactions,
   valueAt,
 } from '../../../../checker/transactions/index.ts';
-import type { Reading } from '../../histories/read.ts';
+import type { HistoryReadSettings } from '../../histories/read.ts';
 import { UserError } from '../../../lib/user-error.ts';
 
 /**
@@ -19,7 +19,7 @@ import { UserError } from '../../../lib/user-error.ts';
  */
 export type ZeroMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
 
-export function meaningOfZero(history: RecordedTransactions): ZeroMeaning {
+export function inferZeroMeaning(history: RecordedTransactions): ZeroMeaning {
   const { appended, detail, key, version, versions } = history;
   const [written, read] = [new Set<number>(), new Set<number>()];
   let hasNil = false;
@@ -68,10 +68,13 @@ function mayReadInitialZero(history: RecordedTransactions): boolean {
 export function needsModel(
   name: string,
   history: RecordedTransactions,
-  { reading, hasEventKeys }: { readonly reading: Reading; readonly hasEventKeys: boolean },
+  {
+    reading,
+    hasEventKeys,
+  }: { readonly reading: HistoryReadSettings; readonly hasEventKeys: boolean },
 ): boolean {
   if (reading.firstStates !== undefined || !history.hasElleWrites || hasEventKeys) return true;
-  const zero = meaningOfZero(history);
+  const zero = inferZeroMeaning(history);
   if (zero === 'mixed') {
     throw new UserError({
       kind: 'usage',

@@ -1,17 +1,17 @@
 // The worker thread that checks the transactions of a run.
-import { historyEvents } from '../../histories/events.ts';
+import { streamHistoryEvents } from '../../histories/events.ts';
 import { HistoryInput } from '../../histories/input.ts';
 import { readTransactions } from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { Host } from '../../../lib/threads/host.ts';
-import { Allowance, type Exhaustion } from '../allowance.ts';
+import { AnalysisBudget, type StopReason } from '../analysis-budget.ts';
 import { BalanceCheck } from './balances.ts';
 import { decideLevels } from './decide.ts';
 import type { IsolationThread } from './judge.ts';
 import { isolationVerdict, partialVerdict } from './verdict.ts';
 
-type Question = IsolationThread['question'];
+type IsolationRequest = IsolationThread['question'];
 
 /** The approximate memory that the checker needs per byte of history file. */
 const MEMORY_PER_BYTE = { lists: 2, registers: 4 };
@@ -21,11 +21,11 @@ const now = (): number => Math.round(performance.now() * MILLISECOND);
 
 host.serve((task) => (task.by === 'balances' ? judgeBalances(task) : judgeDependencies(task)));
 
-async function judgeBalances(task: Question): Promise<JudgeVerdict> {
+async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
   const begin = now();
   const check = new BalanceCheck();
-  const allowance = new Allowance({ ...task, isMemoryShared: true });
-  for await (const events of historyEvents(task.path)) {
+  const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
+  for await (const events of streamHistoryEvents(task.path)) {
     for (const event of events) check.add(event);
     const reason = allowance.exhaustion();
     if (reason === undefined) continue;
@@ -38,11 +38,11 @@ async function judgeBalances(task: Question): Promise<JudgeVerdict> {
  * Checks the longest prefix that fits in memory. An anomaly in a prefix is an anomaly of the
  * history.
  */
-async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
+async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> {
   const begin = now();
   const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
   const full = new AbortController();
-  const allowance = new Allowance({ ...task, isMemoryShared: true });
+  const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
   await using input = await HistoryInput.open(task.path);
   const { history, isTorn, isWhole } = await readTransactions(input, {
     signal: full.signal,
@@ -61,5 +61,5 @@ async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
   const times = { readNs: read - begin, elapsedNs: now() - read };
   return isWhole
     ? isolationVerdict(task, result, { ...times, torn: isTorn })
-    : partialVerdict(task, result, { ...times, reason: full.signal.reason as Exhaustion });
+    : partialVerdict(task, result, { ...times, reason: full.signal.reason as StopReason });
 }

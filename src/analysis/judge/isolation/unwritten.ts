@@ -2,22 +2,22 @@ import { type Json, plainTexts } from '../../../../checker/index.ts';
 import {
   CRASHED,
   type RecordedTransactions,
-  unwrittenValues,
+  findUnwrittenValues,
 } from '../../../../checker/transactions/index.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import type { Allowance } from '../allowance.ts';
+import type { AnalysisBudget } from '../analysis-budget.ts';
 import type { HistoryRequest } from '../analysis.ts';
-import { inTurns } from './decide.ts';
+import { runCooperatively } from './decide.ts';
 
 /**
  * Suggests a flag that would explain reads of values that no transaction wrote.
  *
  * @throws UserError GONG-E391 if a transaction without recorded steps may have written the value
  */
-export async function hintsOnUnwritten(
+export async function suggestFlagsForUnwritten(
   history: RecordedTransactions,
   { name, reading }: HistoryRequest,
-  allowance: Allowance,
+  allowance: AnalysisBudget,
 ): Promise<readonly string[]> {
   const { begin, end, line, outcome, values } = history;
   const silent = outcome.findIndex((its, row) => its === CRASHED && begin[row] === end[row]);
@@ -30,9 +30,9 @@ export async function hintsOnUnwritten(
       fix: 'record the steps of each transaction in its invoke event, or in its info event',
     });
   }
-  const twinOf = (id: number): number => values.id(otherSpelling(values.value(id)));
+  const twinOf = (id: number): number => values.id(toggleStringForm(values.value(id)));
   const isOver = (): boolean => allowance.exhaustion() !== undefined;
-  const unwritten = await inTurns(unwrittenValues(history, twinOf, isOver), allowance);
+  const unwritten = await runCooperatively(findUnwrittenValues(history, twinOf, isOver), allowance);
   if (unwritten.length === 0) return [];
   if (reading?.values !== 'text' && unwritten.every(({ hasTwin }) => hasTwin)) {
     return ['the unwritten values match written values if 7 and "7" are equal: --values text'];
@@ -50,7 +50,7 @@ export async function hintsOnUnwritten(
 }
 
 /** Converts a number or boolean to its string form, and such a string back. */
-function otherSpelling(value: Json): Json {
+function toggleStringForm(value: Json): Json {
   if (typeof value !== 'string') return plainTexts(value);
   if (value === 'true' || value === 'false') return value === 'true';
   return String(Number(value)) === value && Number.isFinite(Number(value)) ? Number(value) : value;

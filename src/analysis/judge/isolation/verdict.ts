@@ -14,7 +14,7 @@ export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
   readonly model: string;
 }
 
-export function taskOf(
+export function makeIsolationTask(
   path: string,
   model: string,
   { isolation, objects }: IsolationInterpretation,
@@ -22,21 +22,24 @@ export function taskOf(
   return { path, model, isolation, by: objects === 'balances' ? 'balances' : 'dependencies' };
 }
 
-export type Counts = Pick<IsolationResult, 'completed' | 'crashed' | 'failed'>;
+export type TransactionCounts = Pick<IsolationResult, 'completed' | 'crashed' | 'failed'>;
 
 /** The anomalies found, with the counts of the transactions that were checked. */
-export interface Found extends Counts {
+export interface FoundAnomalies extends TransactionCounts {
   readonly anomalies: readonly Omit<ReportedAnomaly, 'isAllowed'>[];
 }
 
-const CUT_SHORT = {
+const INCOMPLETE_CAVEATS = {
   time: 'the time limit of --budget expired before all transactions were checked',
   memory: 'the transactions do not fit in the memory limit of --budget',
   interrupted: 'the check was interrupted; run gong check on the run directory to repeat it',
 };
 
 /** Builds a result from anomalies alone, which can refute isolation levels but prove none. */
-export function refutedBy(found: Found, isolation: IsolationLevel): IsolationResult {
+export function resultFromAnomalies(
+  found: FoundAnomalies,
+  isolation: IsolationLevel,
+): IsolationResult {
   const levels = Object.fromEntries(
     ISOLATION_LEVELS.map((level) => [
       level,
@@ -51,15 +54,19 @@ function forbids(level: IsolationLevel, { breaks }: Pick<ReportedAnomaly, 'break
   return breaks.some((weakest) => includesIsolation(level, weakest));
 }
 
-type Reading = Pick<JudgeVerdict, 'elapsedNs'> & Partial<Pick<JudgeVerdict, 'readNs' | 'torn'>>;
+type VerdictTimings = Pick<JudgeVerdict, 'elapsedNs'> &
+  Partial<Pick<JudgeVerdict, 'readNs' | 'torn'>>;
 
 /** Returns the verdict on a partially checked history: invalid or `unknown`. */
 export function partialVerdict(
   task: IsolationTask,
-  found: Found,
-  { reason, ...reading }: Reading & { readonly reason: keyof typeof CUT_SHORT },
+  found: FoundAnomalies,
+  { reason, ...reading }: VerdictTimings & { readonly reason: keyof typeof INCOMPLETE_CAVEATS },
 ): JudgeVerdict {
-  const result = { ...refutedBy(found, task.isolation), caveat: CUT_SHORT[reason] };
+  const result = {
+    ...resultFromAnomalies(found, task.isolation),
+    caveat: INCOMPLETE_CAVEATS[reason],
+  };
   const verdict = isolationVerdict(task, result, reading);
   return { ...verdict, unknown: verdict.unknown.map((its) => ({ ...its, reason })) };
 }
@@ -71,7 +78,7 @@ export function partialVerdict(
 export function isolationVerdict(
   { model, by }: IsolationTask,
   result: IsolationResult,
-  { elapsedNs, readNs = 0, torn = false }: Reading,
+  { elapsedNs, readNs = 0, torn = false }: VerdictTimings,
 ): JudgeVerdict {
   const { valid, completed, crashed, failed } = result;
   const operations = completed + crashed;

@@ -1,9 +1,9 @@
 // A pool worker that takes a key and exits.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
-import { take } from '../work-queue.ts';
+import { claimNextKey } from '../work-queue.ts';
 
 new Host<PoolThread>().serve(({ queue }) => {
-  take(queue);
+  claimNextKey(queue);
   process.exit(1);
 });

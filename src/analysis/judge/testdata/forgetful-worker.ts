@@ -1,15 +1,15 @@
 // A live checking thread that reports a violation and then throws when the verdict is requested.
 import { readFileSync } from 'node:fs';
 import { Host } from '../../../lib/threads/host.ts';
-import { monotonicNs as now } from '../allowance.ts';
-import { modelNamed } from '../choose-model.ts';
+import { monotonicNs as now } from '../analysis-budget.ts';
+import { findModel } from '../choose-model.ts';
 import { LiveJudge } from '../live-judge.ts';
 import type { LiveThread } from '../live-messages.ts';
 
 const host = new Host<LiveThread>();
 const { path, model } = host.data;
 const judge = new LiveJudge({
-  model: modelNamed(model),
+  model: findModel(model),
   now,
   onViolation: (violation, failure) => host.report({ type: 'violation', violation, failure }),
 });

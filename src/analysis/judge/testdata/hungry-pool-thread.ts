@@ -1,13 +1,13 @@
 // A pool worker that takes a key and allocates until its heap is exhausted.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
-import { take } from '../work-queue.ts';
+import { claimNextKey } from '../work-queue.ts';
 
 const host = new Host<PoolThread>();
 const { busy, lane } = host.data;
 const held: object[] = [];
 host.serve(({ queue }) => {
   busy[lane] = lane;
-  take(queue);
+  claimNextKey(queue);
   for (;;) held.push({ held: [held.length] });
 });

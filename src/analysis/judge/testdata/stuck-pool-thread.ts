@@ -1,12 +1,12 @@
 // A pool worker that takes a key and hangs.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
-import { take } from '../work-queue.ts';
+import { claimNextKey } from '../work-queue.ts';
 
 const host = new Host<PoolThread>();
 const { busy, lane } = host.data;
 host.serve(({ queue }) => {
   busy[lane] = lane;
-  take(queue);
+  claimNextKey(queue);
   for (;;);
 });

@@ -3,10 +3,10 @@ import { crc32, deflateRawSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
 /** File contents by path. */
-export type Packed = Readonly<Record<string, string | Uint8Array>>;
+export type FileContents = Readonly<Record<string, string | Uint8Array>>;
 
 /** Builds a zip archive. `flags` are the general-purpose bits of each entry; 1 means encrypted. */
-export function zipOf(files: Packed, flags = 0): Buffer {
+export function buildZip(files: FileContents, flags = 0): Buffer {
   const parts: Buffer[] = [];
   const directory: Buffer[] = [];
   let offset = 0;
@@ -23,10 +23,10 @@ export function zipOf(files: Packed, flags = 0): Buffer {
     about.writeUInt32LE(packed.length, 14);
     about.writeUInt32LE(bytes.length, 18);
     about.writeUInt16LE(path.length, 22);
-    const place = Buffer.alloc(14);
-    place.writeUInt32LE(offset, 10);
+    const offsetField = Buffer.alloc(14);
+    offsetField.writeUInt32LE(offset, 10);
     const local = Buffer.concat([Buffer.from('PK\u0003\u0004'), about, path, packed]);
-    directory.push(Buffer.from('PK\u0001\u0002\u0014\0'), about, place, path);
+    directory.push(Buffer.from('PK\u0001\u0002\u0014\0'), about, offsetField, path);
     parts.push(local);
     offset += local.length;
   }
@@ -40,8 +40,8 @@ export function zipOf(files: Packed, flags = 0): Buffer {
 }
 
 /** Builds a tar archive. `links` maps the path of each symbolic link to its target. */
-export async function tarOf(
-  files: Packed,
+export async function buildTar(
+  files: FileContents,
   links: Readonly<Record<string, string>> = {},
 ): Promise<Buffer> {
   const tar = pack();

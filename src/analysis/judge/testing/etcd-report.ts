@@ -10,7 +10,11 @@ export type Members = { readonly [name: string]: Json };
 export type Operation = string;
 
 /** Formats an operation. A time may be a string of digits if it exceeds the range of a number. */
-function written(client: number, [start, end]: readonly [Json, Json], parts: Members): Operation {
+function formatOperation(
+  client: number,
+  [start, end]: readonly [Json, Json],
+  parts: Members,
+): Operation {
   const { Input = null, Output = null, ...more } = parts;
   const operation = { ClientId: client, Input, Call: start, Output, Return: end, ...more };
   const text = JSON.stringify(operation, undefined, 2);
@@ -34,7 +38,7 @@ export function operation(
   };
   const Input = { Type: '', ...none, ...input };
   const unset = { ClientError: '', Revision: 0, Persisted: false, PersistedRevision: 0, Error: '' };
-  return written(client, times, {
+  return formatOperation(client, times, {
     Input,
     Output: { ...none, ...unset, ...output },
     Metadata: null,
@@ -51,28 +55,28 @@ export function oldestOperation(
   const none = { LeaseGrant: null, LeaseRevoke: null, Defragment: null };
   const Input = { Type: 'txn', ...none, Txn: { Conds: null, ...txn } };
   const unset = { Err: null, Revision: 0, ResultUnknown: false, Txn: null };
-  return written(client, times, { Input, Output: { ...unset, ...none, ...output } });
+  return formatOperation(client, times, { Input, Output: { ...unset, ...none, ...output } });
 }
 
 const ALL = { Start: '', End: '', Limit: 0, KeysOnly: false, CountOnly: false };
 
-const NOTHING = {
+const EMPTY_OP = {
   Type: '',
   Range: ALL,
   Put: { Key: '', Value: {}, LeaseID: 0 },
   Delete: { Key: '' },
 };
 
-export function getPart(options: Members): Json {
-  return { ...NOTHING, Type: 'range-operation', Range: { ...ALL, ...options } };
+export function rangeOp(options: Members): Json {
+  return { ...EMPTY_OP, Type: 'range-operation', Range: { ...ALL, ...options } };
 }
 
-export function putPart(Key: string, text: string, LeaseID: Json = 0): Json {
-  return { ...NOTHING, Type: 'put-operation', Put: { Key, Value: { Value: text }, LeaseID } };
+export function putOp(Key: string, text: string, LeaseID: Json = 0): Json {
+  return { ...EMPTY_OP, Type: 'put-operation', Put: { Key, Value: { Value: text }, LeaseID } };
 }
 
-export function deletePart(Key: string): Json {
-  return { ...NOTHING, Type: 'delete-operation', Delete: { Key } };
+export function deleteOp(Key: string): Json {
+  return { ...EMPTY_OP, Type: 'delete-operation', Delete: { Key } };
 }
 
 export function txn(
@@ -92,12 +96,16 @@ export function kv(Key: string, text: string, ModRevision: number, Version: numb
   return { Key, Value: text === '' ? {} : { Value: text }, ModRevision, Version };
 }
 
-export function found(Revision: number, KVs: readonly Json[], Count: number = KVs.length): Members {
+export function rangeResponse(
+  Revision: number,
+  KVs: readonly Json[],
+  Count: number = KVs.length,
+): Members {
   return { Revision, Range: { KVs, Count } };
 }
 
 /** Returns the output of a successful transaction. */
-export function done(Revision: number, ...results: readonly Members[]): Members {
+export function txnResponse(Revision: number, ...results: readonly Members[]): Members {
   const Results = results.map((each) => ({ KVs: null, Count: 0, Deleted: 0, ...each }));
   return { Revision, Txn: { Failure: false, Results } };
 }

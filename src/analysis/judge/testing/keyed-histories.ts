@@ -8,12 +8,12 @@ import {
 } from '../../../../checker/index.ts';
 import { generateHistory, type GenerateOptions } from '../../../../checker/testing/generate.ts';
 import { assert, defined } from '../../../lib/assert.ts';
-import { partsOf, type Part } from '../part.ts';
+import { partitionByKey, type KeyPartition } from '../key-partition.ts';
 
 /** A multi-key history, partitioned by key. */
 export interface KeyedHistory {
   readonly model: Model;
-  readonly parts: readonly Part[];
+  readonly parts: readonly KeyPartition[];
   readonly grouped: GroupedColumns;
 }
 
@@ -22,5 +22,5 @@ export function keyedHistory(options: GenerateOptions): KeyedHistory {
   assert(paired.ok, 'the generated events form a history');
   const grouped = groupByKey(columnsOf(paired.history.operations));
   const model = defined(MODELS.get(options.model), 'the model exists');
-  return { model, parts: partsOf(grouped), grouped };
+  return { model, parts: partitionByKey(grouped), grouped };
 }

@@ -7,9 +7,9 @@ import {
   type Json,
   type Model,
 } from '../../../../checker/index.ts';
-import type { FirstState, FirstStates, ReadHistory } from '../../histories/read.ts';
-import { faultWindows, overlapping } from '../../judge/faults.ts';
-import type { Linearizability } from '../decider.ts';
+import type { InitialState, InitialStates, ReadHistory } from '../../histories/read.ts';
+import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
+import type { LinearizabilityCheck } from '../decider.ts';
 import { measureStaleness, type StaleRead } from '../measure.ts';
 import {
   STALENESS_SCHEMA,
@@ -17,7 +17,7 @@ import {
   type ReportedStaleRead,
   type StalenessReport,
 } from '../report.ts';
-import { nodeOf, staleRows } from '../rows.ts';
+import { nodeOf, buildStaleRows } from '../rows.ts';
 import type { NodeStates } from './node-states.ts';
 
 export interface StalenessContext {
@@ -25,7 +25,7 @@ export interface StalenessContext {
   readonly readMode: string | null;
   /** Absent if the nodes were not monitored. */
   readonly nodes?: NodeStates | undefined;
-  readonly firstStates?: FirstStates | undefined;
+  readonly firstStates?: InitialStates | undefined;
 }
 
 /**
@@ -39,7 +39,7 @@ const SEARCH_BYTES = 512 * 1024 ** 2;
  * Returns the register model for measuring staleness, or undefined if the objects are not
  * registers.
  */
-export function registerModelOf(model: Model): Model | undefined {
+export function findRegisterModel(model: Model): Model | undefined {
   // `lagging-register` accepts the stale reads that are to be measured, so use its strict version.
   if (model.name === 'lagging-register') return MODELS.get('cas-register');
   return model.overwrite === undefined ? undefined : model;
@@ -57,13 +57,13 @@ export function reportStaleness(
 ): StalenessReport {
   const { columns, lines, nemesis } = history;
   const hasTimes = columns.linesForTimes === undefined;
-  const windows = faultWindows(nemesis);
+  const windows = findFaultWindows(nemesis);
   const lineOf = (index: number): number => lines?.[index] ?? index + 1;
   const found = measureStaleness(columns, model, {
     initialOf: (key) => initialOf(model, key, firstStates),
-    isLinearizable: checkerFor(model, firstStates),
+    isLinearizable: makeLinearizabilityCheck(model, firstStates),
   });
-  const told = (read: StaleRead['read']): ReportedRead => {
+  const reportRead = (read: StaleRead['read']): ReportedRead => {
     const node = nodeOf(read);
     const state = nodes?.at(node, read.invokeTime);
     return {
@@ -76,14 +76,14 @@ export function reportStaleness(
       role: state?.role ?? null,
       term: state?.term ?? null,
       readMode,
-      faults: overlapping(windows, { from: read.invoke, to: read.return }).map(({ kind, shape }) =>
-        shape === null ? kind : `${kind}:${shape}`,
+      faults: findOverlappingFaults(windows, { from: read.invoke, to: read.return }).map(
+        ({ kind, shape }) => (shape === null ? kind : `${kind}:${shape}`),
       ),
       value: read.output,
     };
   };
-  const toldStale = (stale: StaleRead): ReportedStaleRead => ({
-    ...told(stale.read),
+  const reportStaleRead = (stale: StaleRead): ReportedStaleRead => ({
+    ...reportRead(stale.read),
     lateNs: stale.lateNs,
     versionsBehind: stale.versionsBehind,
     newerValue: stale.newer.value,
@@ -98,10 +98,10 @@ export function reportStaleness(
     schema: STALENESS_SCHEMA,
     model: model.name,
     readMode,
-    rows: staleRows(found),
+    rows: buildStaleRows(found),
     unmeasured: found.unmeasured,
-    stale: found.stale.map(toldStale),
-    corrupt: found.corrupt.map(({ read, why }) => ({ ...told(read), why })),
+    stale: found.stale.map(reportStaleRead),
+    corrupt: found.corrupt.map(({ read, why }) => ({ ...reportRead(read), why })),
     delta: found.delta ?? null,
     k: found.k,
     guarantees: found.guarantees,
@@ -111,16 +111,19 @@ export function reportStaleness(
 function initialOf(
   model: Model,
   key: string | undefined,
-  states: FirstStates | undefined,
+  states: InitialStates | undefined,
 ): Json | undefined {
-  const state: FirstState | undefined =
+  const state: InitialState | undefined =
     (key === undefined ? undefined : states?.byKey?.get(key)) ?? states?.all;
   if (state === undefined) return model.initial;
   return state.type === 'known' ? state.state : undefined;
 }
 
 /** Checks registers for linearizability, each from its initial state and all within one budget. */
-function checkerFor(model: Model, states: FirstStates | undefined): Linearizability {
+function makeLinearizabilityCheck(
+  model: Model,
+  states: InitialStates | undefined,
+): LinearizabilityCheck {
   let ticks = 0;
   const budget = {
     now: () => ticks++,
@@ -144,9 +147,9 @@ function checkerFor(model: Model, states: FirstStates | undefined): Linearizabil
     const operations = table.operations();
     const known = initial === undefined ? undefined : model.begins?.at(initial, () => operations);
     if (typeof known === 'string') return undefined;
-    const beginnings = known === undefined ? model.begins?.any(operations) : [known];
-    const results = beginnings?.map((beginning) =>
-      check(Table.of([...operationsOf(beginning, table.operation(0)), ...operations])),
+    const prefixes = known === undefined ? model.begins?.any(operations) : [known];
+    const results = prefixes?.map((prefix) =>
+      check(Table.of([...operationsOf(prefix, table.operation(0)), ...operations])),
     );
     if (results?.includes(true) === true) return true;
     return results?.includes(undefined) === false ? false : undefined;

@@ -4,12 +4,12 @@ import type { Manifest } from '../../../results/manifest.ts';
 import type { RunPaths } from '../../../results/paths.ts';
 import type { StalenessReport } from '../report.ts';
 import { NodeStates } from './node-states.ts';
-import { registerModelOf, reportStaleness } from './report-staleness.ts';
+import { findRegisterModel, reportStaleness } from './report-staleness.ts';
 
 /** Whether a run's objects are registers, so that the staleness of its reads can be measured. */
 export function isMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
   const known = MODELS.get(model);
-  return known !== undefined && registerModelOf(known) !== undefined;
+  return known !== undefined && findRegisterModel(known) !== undefined;
 }
 
 /**
@@ -18,12 +18,12 @@ export function isMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
  *
  * @throws UserError if the history cannot be read
  */
-export async function stalenessOfRun(
+export async function measureRunStaleness(
   paths: Pick<RunPaths, 'history' | 'cluster'>,
   manifest: Pick<Manifest, 'model' | 'config'>,
 ): Promise<StalenessReport | undefined> {
   const known = MODELS.get(manifest.model);
-  const model = known === undefined ? undefined : registerModelOf(known);
+  const model = known === undefined ? undefined : findRegisterModel(known);
   if (model === undefined) return undefined;
   const { readMode } = manifest.config;
   return reportStaleness(await readHistory(paths.history), model, {

@@ -151,10 +151,10 @@ function isAcceptedByChecker(
   return partition(operations)
     .values()
     .every((its) => {
-      const beginnings = initial === undefined ? begins.any(its) : [begins.at(initial, () => its)];
-      return defined(beginnings, 'a register has few initial states').some((beginning) => {
-        assert(typeof beginning !== 'string', 'the initial value is a state');
-        const first = operationsOf(beginning, defined(its[0], 'a key has an operation'));
+      const prefixes = initial === undefined ? begins.any(its) : [begins.at(initial, () => its)];
+      return defined(prefixes, 'a register has few initial states').some((prefix) => {
+        assert(typeof prefix !== 'string', 'the initial value is a state');
+        const first = operationsOf(prefix, defined(its[0], 'a key has an operation'));
         return checkKey([...first, ...its], model, budget).valid === true;
       });
     });

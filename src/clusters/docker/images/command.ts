@@ -9,7 +9,7 @@ const run = promisify(execFile);
  *
  * @param signal - kills the program; the promise rejects once the program has exited
  */
-export async function output(
+export async function runCommand(
   program: string,
   args: readonly string[],
   signal?: AbortSignal,

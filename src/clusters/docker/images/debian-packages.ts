@@ -3,7 +3,7 @@ import { glob, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path';
 import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { output, succeeds } from './command.ts';
+import { runCommand, succeeds } from './command.ts';
 
 /** The Debian packages that an image needs. */
 export interface Packages {
@@ -34,14 +34,14 @@ export async function unpackPackages(
     throw downloadError(packages, cause);
   }
   for await (const file of glob(path.join(scratch, 'archives/*.deb'))) {
-    await output('dpkg-deb', ['--extract', file, root]);
+    await runCommand('dpkg-deb', ['--extract', file, root]);
     await rm(file);
   }
   // Packages of older suites still have files outside `usr`.
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     const [old, merged] = [path.join(root, name), path.join(root, 'usr', name)];
     await mkdir(merged, { recursive: true });
-    if (existsSync(old)) await output('cp', ['--archive', `${old}/.`, merged]);
+    if (existsSync(old)) await runCommand('cp', ['--archive', `${old}/.`, merged]);
     await rm(old, { recursive: true, force: true });
     await symlink(`usr/${name}`, old);
   }
@@ -70,7 +70,7 @@ async function download(
   const fetchAll = async (more: readonly string[]): Promise<void> => {
     const flags = [...options, ...more].flatMap((option) => ['-o', option]);
     const install = ['install', '--yes', '--download-only', '--no-install-recommends'];
-    await output('apt-get', [...install, ...flags, ...packages.names], signal);
+    await runCommand('apt-get', [...install, ...flags, ...packages.names], signal);
   };
   if (packages.suite === undefined) {
     // Try the machine's own package lists first; they may be missing or stale.
@@ -82,7 +82,7 @@ async function download(
   await mkdir(path.join(lists, 'partial'), { recursive: true });
   const own = [`Dir::State::Lists=${lists}`, ...(await suiteOptions(packages.suite, scratch))];
   const update = [...options, ...own].flatMap((option) => ['-o', option]);
-  await output('apt-get', ['update', ...update], signal);
+  await runCommand('apt-get', ['update', ...update], signal);
   await fetchAll(own);
 }
 

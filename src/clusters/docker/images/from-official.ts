@@ -2,9 +2,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Engine } from '../engine.ts';
 import { succeeds } from './command.ts';
-import { abortedBy, sendTar } from './image-archive.ts';
-import type { BuildSite, Inputs } from './index.ts';
-import { below } from './tar.ts';
+import { abortOption, sendTar } from './image-archive.ts';
+import type { BuildContext, ImageInputs } from './index.ts';
+import { walkDirectory } from './tar.ts';
 
 /** Without a reachable registry, some DNS servers take long to fail. */
 const REGISTRY_MS_MAX = 3_000;
@@ -17,9 +17,9 @@ const REGISTRY_MS_MAX = 3_000;
  */
 export async function buildFromOfficial(
   engine: Engine,
-  { recipe, tag, programs, name }: Inputs,
-  context: BuildSite,
-  mirror: (image: string) => string = fromHub,
+  { recipe, tag, programs, name }: ImageInputs,
+  context: BuildContext,
+  mirror: (image: string) => string = applyHubMirror,
 ): Promise<string | undefined> {
   const bases: string[] = [];
   const dockerfile = recipe.official
@@ -42,19 +42,19 @@ export async function buildFromOfficial(
     await mkdir(path.dirname(path.join(directory, file)), { recursive: true });
     await writeFile(path.join(directory, file), text);
   }
-  return sendTar(below(directory), (tar) =>
+  return sendTar(walkDirectory(directory), (tar) =>
     engine.docker.buildImage(tar, {
       t: tag,
       forcerm: true,
       // A forced build must install current packages.
       nocache: context.isForced === true,
-      ...abortedBy(context.signal),
+      ...abortOption(context.signal),
     }),
   );
 }
 
 /** Applies testcontainers' Docker Hub mirror prefix to an image name, if the variable is set. */
-export function fromHub(image: string): string {
+export function applyHubMirror(image: string): string {
   const prefix = process.env['TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX'];
   const isOnHub = !/^[^/]*[.:][^/]*\//.test(image);
   return prefix === undefined || !isOnHub ? image : `${prefix.replace(/\/?$/, '/')}${image}`;

@@ -13,17 +13,17 @@ import {
 import { homedir } from 'node:os';
 import path from 'node:path';
 import type { Engine } from '../engine.ts';
-import { output } from './command.ts';
+import { runCommand } from './command.ts';
 import { unpackPackages } from './debian-packages.ts';
-import { type Layer, layerOf, loadImage, packLayer } from './image-archive.ts';
-import type { BuildSite, Inputs } from './index.ts';
+import { type Layer, hashLayer, loadImage, packLayer } from './image-archive.ts';
+import type { BuildContext, ImageInputs } from './index.ts';
 import { RootFileSystem } from './root-file-system.ts';
 
 /** Builds an image without a registry, from Debian packages, this Node and Gong's programs. */
 export async function buildFromPackages(
   engine: Engine,
-  inputs: Inputs,
-  context: BuildSite,
+  inputs: ImageInputs,
+  context: BuildContext,
 ): Promise<void> {
   const { recipe, tag, programs, name } = inputs;
   const layers: Layer[] = [await packagesLayer(engine, inputs, context)];
@@ -55,14 +55,18 @@ export async function buildFromPackages(
  * Builds the layer of Debian packages and caches it. Rebuilding an image after a code change then
  * takes a second, works offline and is reproducible.
  */
-async function packagesLayer(engine: Engine, inputs: Inputs, context: BuildSite): Promise<Layer> {
+async function packagesLayer(
+  engine: Engine,
+  inputs: ImageInputs,
+  context: BuildContext,
+): Promise<Layer> {
   const { recipe, name } = inputs;
   const users = recipe.user === undefined ? [] : [recipe.user];
   const options = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode, ...users];
   const key = createHash('sha256').update(JSON.stringify(options)).digest('hex').slice(0, 32);
   const cache = path.join(process.env['XDG_CACHE_HOME'] ?? path.join(homedir(), '.cache'), 'gong');
   const cachedFile = path.join(cache, 'layers', `${key}.tar`);
-  if (existsSync(cachedFile) && context.isForced !== true) return layerOf(cachedFile);
+  if (existsSync(cachedFile) && context.isForced !== true) return hashLayer(cachedFile);
 
   context.onProgress?.(`${name}: downloading Debian packages ${recipe.packages.names.join(', ')}`);
   const from = await unpackPackages(
@@ -89,7 +93,7 @@ async function packagesLayer(engine: Engine, inputs: Inputs, context: BuildSite)
   } finally {
     await rm(unfinished, { force: true });
   }
-  return layerOf(cachedFile);
+  return hashLayer(cachedFile);
 }
 
 /** Creates the standard directories and files that programs expect. */
@@ -107,7 +111,7 @@ async function makeSkeleton(root: string): Promise<void> {
 /** Links each BusyBox applet to the binary, unless a real program has that name. */
 async function linkApplets(root: string): Promise<void> {
   const busybox = path.join(root, 'usr/bin/busybox');
-  for (const applet of (await output(busybox, ['--list'])).trim().split('\n')) {
+  for (const applet of (await runCommand(busybox, ['--list'])).trim().split('\n')) {
     const files = ['usr/bin', 'usr/sbin'].map((directory) => path.join(root, directory, applet));
     if (files.some((file) => existsSync(file))) continue;
     await symlink('busybox', path.join(root, 'usr/bin', applet));

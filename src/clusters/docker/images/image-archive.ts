@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { Engine } from '../engine.ts';
-import { below, type Entry, tarOf, writeTar } from './tar.ts';
+import { walkDirectory, type TarEntry, createTarStream, writeTar } from './tar.ts';
 
 export interface Layer {
   readonly file: string;
@@ -15,17 +15,17 @@ export interface Layer {
 
 /** Packs a directory reproducibly: the same content gives the same bytes. */
 export async function packLayer(directory: string, file: string): Promise<Layer> {
-  await writeTar(below(directory), file);
-  return layerOf(file);
+  await writeTar(walkDirectory(directory), file);
+  return hashLayer(file);
 }
 
-export async function layerOf(file: string): Promise<Layer> {
+export async function hashLayer(file: string): Promise<Layer> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(file, { highWaterMark: 2 ** 20 }), hash);
   return { file, diffId: `sha256:${hash.digest('hex')}` };
 }
 
-export interface ImageParts {
+export interface ImageOptions {
   /** For example `gong/raft:5d41402abc4b`. */
   readonly tag: string;
   /** The base layer comes first. */
@@ -45,7 +45,7 @@ const CREATED = '1970-01-01T00:00:00Z';
  */
 export async function loadImage(
   { docker }: Engine,
-  { tag, layers, architecture, labels, command, env = {} }: ImageParts,
+  { tag, layers, architecture, labels, command, env = {} }: ImageOptions,
   signal?: AbortSignal,
 ): Promise<void> {
   const config = JSON.stringify({
@@ -72,7 +72,7 @@ export async function loadImage(
       { name: 'manifest.json', text: JSON.stringify(manifest) },
       ...files,
     ],
-    (tar) => docker.loadImage(tar, { quiet: true, ...abortedBy(signal) }),
+    (tar) => docker.loadImage(tar, { quiet: true, ...abortOption(signal) }),
   );
   if (why !== undefined) throw new Error(`Docker rejected image ${tag}: ${why}`);
 }
@@ -82,10 +82,10 @@ export async function loadImage(
  * status 200 before it reads the archive, so errors appear only in the response body.
  */
 export async function sendTar(
-  entries: Iterable<Entry> | AsyncIterable<Entry>,
+  entries: Iterable<TarEntry> | AsyncIterable<TarEntry>,
   send: (tar: Readable) => Promise<NodeJS.ReadableStream>,
 ): Promise<string | undefined> {
-  const tar = tarOf(entries);
+  const tar = createTarStream(entries);
   try {
     const response = await text(await send(tar));
     const lines = response.split('\n').filter((line) => line.startsWith('{'));
@@ -98,6 +98,8 @@ export async function sendTar(
 }
 
 /** Returns Dockerode's option for an abort signal. */
-export function abortedBy(signal: AbortSignal | undefined): { readonly abortSignal?: AbortSignal } {
+export function abortOption(signal: AbortSignal | undefined): {
+  readonly abortSignal?: AbortSignal;
+} {
   return signal === undefined ? {} : { abortSignal: signal };
 }

@@ -4,15 +4,15 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { extract, type Extract, type Header } from 'tar-stream';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { engineHere, hasEngine } from '../../../dev/testing/engine-here.ts';
+import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { runInContainer } from '../testing/run-in-container.ts';
 import { bundle } from './bundle.ts';
-import { buildFromOfficial, fromHub } from './from-official.ts';
+import { buildFromOfficial, applyHubMirror } from './from-official.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { packLayer } from './image-archive.ts';
-import { ensureImage, imageNamed, type Inputs } from './index.ts';
+import { ensureImage, parseImageName, type ImageInputs } from './index.ts';
 import { type ImageName, recipeFor, RECIPES } from './recipes.ts';
-import { below, tarOf } from './tar.ts';
+import { walkDirectory, createTarStream } from './tar.ts';
 
 /** Builds download packages, possibly on a busy machine. */
 const BUILD_MS_MAX = 240_000;
@@ -53,7 +53,9 @@ test('a tar archive preserves files, executables, symlinks and long names, witho
   await writeFile(path.join(directory, 'program'), '', { mode: 0o700 });
   await symlink('program', path.join(directory, 'link'));
   const found = new Map<string, Partial<Header>>();
-  for await (const entry of tarOf(below(directory)).pipe(extract() as never) as Extract) {
+  for await (const entry of createTarStream(walkDirectory(directory)).pipe(
+    extract() as never,
+  ) as Extract) {
     found.set(entry.header.name, entry.header);
     entry.resume();
   }
@@ -102,9 +104,11 @@ test('etcd 3.4 uses a separate arm64 image and sets ETCD_UNSUPPORTED_ARCH', () =
 test('the Docker Hub mirror prefix applies only to Docker Hub images', () => {
   vi.stubEnv('TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX', 'registry.example/hub');
   try {
-    expect(fromHub('node:26')).toBe('registry.example/hub/node:26');
-    expect(fromHub('testcontainers/ryuk:1')).toBe('registry.example/hub/testcontainers/ryuk:1');
-    expect(fromHub('quay.io/coreos/etcd:v3')).toBe('quay.io/coreos/etcd:v3');
+    expect(applyHubMirror('node:26')).toBe('registry.example/hub/node:26');
+    expect(applyHubMirror('testcontainers/ryuk:1')).toBe(
+      'registry.example/hub/testcontainers/ryuk:1',
+    );
+    expect(applyHubMirror('quay.io/coreos/etcd:v3')).toBe('quay.io/coreos/etcd:v3');
   } finally {
     vi.unstubAllEnvs();
   }
@@ -123,8 +127,8 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     'two clean builds from the same inputs give the same image id',
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = engineHere();
-      const inputs = (tag: string, text: string): Inputs => ({
+      const engine = localEngine();
+      const inputs = (tag: string, text: string): ImageInputs => ({
         name: 'raft',
         tag: `gong-test/same:${tag}`,
         recipe: {
@@ -170,7 +174,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     "every recipe's Dockerfile builds on a stub base image",
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = engineHere();
+      const engine = localEngine();
       const base = await ensureImage(engine, 'raft');
       const tags: string[] = [];
       const build = async (
@@ -204,7 +208,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
         };
         // Dockerfiles with the same first step are built sequentially, to share the build cache.
         const alike = Map.groupBy(
-          Object.keys(RECIPES).map(imageNamed),
+          Object.keys(RECIPES).map(parseImageName),
           (name) => RECIPES[name].official[1],
         );
         const built = new Map<ImageName, string>();
@@ -243,7 +247,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
         programs: new Map<string, string>(),
       } as const;
       const why = await buildFromOfficial(
-        engineHere(),
+        localEngine(),
         { ...inputs, recipe: RECIPES.reaper },
         { scratch },
         (image) => `127.0.0.1:1/${image}`,
@@ -256,7 +260,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     'the raft image contains this Node version, the reference node and libfaketime',
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = engineHere();
+      const engine = localEngine();
       const [image, same] = await Promise.all([
         ensureImage(engine, 'raft'),
         ensureImage(engine, 'raft'),
@@ -277,7 +281,7 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     'the tools image contains working iptables, ip, tc and file system tools',
     { timeout: BUILD_MS_MAX },
     async () => {
-      const engine = engineHere();
+      const engine = localEngine();
       const { tag } = await ensureImage(engine, 'tools');
       const printed = await runInContainer(
         engine,

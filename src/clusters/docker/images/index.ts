@@ -33,13 +33,13 @@ export interface EnsureOptions {
 
 export type ImageSource = 'official' | 'packages';
 
-export interface BuildSite extends EnsureOptions {
+export interface BuildContext extends EnsureOptions {
   /** An empty working directory. */
   readonly scratch: string;
 }
 
 /** The resolved inputs of an image, with the tag that their hash determines. */
-export interface Inputs {
+export interface ImageInputs {
   readonly name: ImageName;
   readonly recipe: Recipe;
   readonly tag: string;
@@ -65,7 +65,7 @@ export async function ensureImage(
   name: string,
   options: EnsureOptions = {},
 ): Promise<Image> {
-  const full = imageNamed(name);
+  const full = parseImageName(name);
   const images = buildsByEngine.get(engine) ?? new Map<ImageName, Promise<Image>>();
   buildsByEngine.set(engine, images);
   const before = images.get(full);
@@ -88,7 +88,7 @@ export async function findImage(engine: Engine, name: ImageName): Promise<Image 
 }
 
 /** @throws UserError (`usage`, GONG-E206) */
-export function imageNamed(name: string): ImageName {
+export function parseImageName(name: string): ImageName {
   const full = name === 'etcd' ? 'etcd:3.5' : name;
   const found = Object.keys(RECIPES).find((known): known is ImageName => known === full);
   if (found !== undefined) return found;
@@ -128,7 +128,7 @@ async function prepare(engine: Engine, name: ImageName, options: EnsureOptions):
   return { name, tag, id: made, isNew: true };
 }
 
-async function build(engine: Engine, inputs: Inputs, context: BuildSite): Promise<void> {
+async function build(engine: Engine, inputs: ImageInputs, context: BuildContext): Promise<void> {
   if (context.source !== 'packages') {
     const why = await buildFromOfficial(engine, inputs, context);
     if (why === undefined) return;
@@ -161,7 +161,7 @@ async function removeStaleScratchDirectories(): Promise<void> {
   }
 }
 
-async function readInputs({ architecture }: Engine, name: ImageName): Promise<Inputs> {
+async function readInputs({ architecture }: Engine, name: ImageName): Promise<ImageInputs> {
   const recipe = recipeFor(name, architecture);
   const programs = new Map<string, string>();
   for (const [file, source] of Object.entries(recipe.programs)) {

@@ -11,7 +11,7 @@ import {
 } from 'node:fs/promises';
 import path from 'node:path';
 import { assert } from '../../../lib/assert.ts';
-import { output, succeeds } from './command.ts';
+import { runCommand, succeeds } from './command.ts';
 
 /** Copies programs and the shared libraries that they need from unpacked packages to a layer. */
 export class RootFileSystem {
@@ -49,10 +49,10 @@ export class RootFileSystem {
 
   /** Adds the shared libraries of a program, which need not be part of the packages. */
   async addLibrariesOf(program: string): Promise<void> {
-    const isDynamic = await succeeds(output(this.#loader, ['--verify', program]));
+    const isDynamic = await succeeds(runCommand(this.#loader, ['--verify', program]));
     if (!isDynamic) return;
     const libraries = path.dirname(this.#loader);
-    const list = await output(this.#loader, ['--library-path', libraries, '--list', program]);
+    const list = await runCommand(this.#loader, ['--library-path', libraries, '--list', program]);
     assert(!list.includes('not found'), `${program} lacks libraries:\n${list}`);
     for (const [, file] of list.matchAll(/=> (\/\S+) \(/g)) {
       const name = path.relative(this.#from, file ?? '');

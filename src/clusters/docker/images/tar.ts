@@ -6,16 +6,19 @@ import { pipeline } from 'node:stream/promises';
 import { type Header, pack, type Pack } from 'tar-stream';
 
 /** A tar entry, whose content is either a string or a local path. */
-export type Entry =
+export type TarEntry =
   { readonly name: string; readonly text: string } | { readonly name: string; readonly at: string };
 
 /** Yields all entries under a directory, recursively and sorted by name. */
-export async function* below(directory: string, prefix = ''): AsyncGenerator<Entry, void, void> {
+export async function* walkDirectory(
+  directory: string,
+  prefix = '',
+): AsyncGenerator<TarEntry, void, void> {
   const found = await readdir(directory, { withFileTypes: true });
   for (const one of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const [name, at] = [prefix + one.name, path.join(directory, one.name)];
     yield { name, at };
-    if (one.isDirectory()) yield* below(at, `${name}/`);
+    if (one.isDirectory()) yield* walkDirectory(at, `${name}/`);
   }
 }
 
@@ -23,22 +26,25 @@ export async function* below(directory: string, prefix = ''): AsyncGenerator<Ent
  * Creates a reproducible tar stream without times, owners, umask or extended attributes. macOS's
  * `tar` would add `com.apple.provenance`, which Docker rejects (moby#47517).
  */
-export function tarOf(entries: Iterable<Entry> | AsyncIterable<Entry>): Readable {
+export function createTarStream(entries: Iterable<TarEntry> | AsyncIterable<TarEntry>): Readable {
   const archive = pack();
   fill(archive, entries).catch((error: Error) => archive.destroy(error));
   return Readable.from(archive);
 }
 
-export async function writeTar(entries: AsyncIterable<Entry>, file: string): Promise<void> {
-  await pipeline(tarOf(entries), createWriteStream(file));
+export async function writeTar(entries: AsyncIterable<TarEntry>, file: string): Promise<void> {
+  await pipeline(createTarStream(entries), createWriteStream(file));
 }
 
-async function fill(archive: Pack, entries: Iterable<Entry> | AsyncIterable<Entry>): Promise<void> {
+async function fill(
+  archive: Pack,
+  entries: Iterable<TarEntry> | AsyncIterable<TarEntry>,
+): Promise<void> {
   for await (const entry of entries) await add(archive, entry);
   archive.finalize();
 }
 
-async function add(archive: Pack, entry: Entry): Promise<void> {
+async function add(archive: Pack, entry: TarEntry): Promise<void> {
   const { name } = entry;
   const mtime = new Date(0);
   const { promise, resolve, reject } = Promise.withResolvers<void>();

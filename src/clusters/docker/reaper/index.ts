@@ -5,9 +5,9 @@ import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { Engine } from '../engine.ts';
 import { ensureImage } from '../images/index.ts';
-import { isOwnerAlive, LABEL, labelsOf } from '../labels.ts';
-import { LOOPBACK, onLoopback, publishedPort } from '../loopback.ts';
-import type { OwnContainer } from '../own-container.ts';
+import { isOwnerAlive, LABEL, createRunLabels } from '../labels.ts';
+import { LOOPBACK, loopbackBinding, publishedPort } from '../loopback.ts';
+import type { EnclosingContainer } from '../enclosing-container.ts';
 import { removeRun } from '../removal.ts';
 
 const PORT = 8080;
@@ -23,7 +23,7 @@ const READY_MS_MAX = 30_000;
 export async function startReaper(engine: Engine, runId: string): Promise<AsyncDisposable> {
   const [image] = await Promise.all([ensureImage(engine, 'reaper'), removeLeftovers(engine)]);
   const shared = engine.inside && (await findBridgeNetwork(engine, engine.inside));
-  const { [LABEL.run]: _run, ...labels } = labelsOf(runId);
+  const { [LABEL.run]: _run, ...labels } = createRunLabels(runId);
   const container = await engine.docker.createContainer({
     name: `${runId}-reaper`,
     Image: image.id,
@@ -35,7 +35,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
       Binds: [`${engine.socketPath}:/var/run/docker.sock`],
       // The reaper has no authentication, so its port must not be exposed.
       ...(shared === undefined
-        ? { PortBindings: { [`${PORT}/tcp`]: onLoopback() } }
+        ? { PortBindings: { [`${PORT}/tcp`]: loopbackBinding() } }
         : { NetworkMode: shared }),
       // SELinux would otherwise deny access to the Docker socket.
       SecurityOpt: ['label=disable'],
@@ -82,7 +82,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
  *
  * @throws UserError (`infrastructure`, GONG-E215) when there is none
  */
-async function findBridgeNetwork({ docker }: Engine, inside: OwnContainer): Promise<string> {
+async function findBridgeNetwork({ docker }: Engine, inside: EnclosingContainer): Promise<string> {
   for (const name of inside.networks) {
     const { Driver } = await docker.getNetwork(name).inspect();
     if (Driver === 'bridge') return name;

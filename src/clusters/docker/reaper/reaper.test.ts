@@ -4,16 +4,16 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ensureImage } from '../images/index.ts';
-import { labelsOf } from '../labels.ts';
+import { createRunLabels } from '../labels.ts';
 import { removeRun } from '../removal.ts';
-import { engineHere, hasEngine } from '../../../dev/testing/engine-here.ts';
-import { leftOf } from '../testing/left-of.ts';
+import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
+import { listRunResources } from '../testing/run-resources.ts';
 import { isAnythingLeft, removeLeftovers, startReaper } from './index.ts';
 
 const LIMIT_MS = 240_000;
 
 async function isGone(runId: string): Promise<boolean> {
-  return (await leftOf(engineHere(), runId)).length === 0;
+  return (await listRunResources(localEngine(), runId)).length === 0;
 }
 
 describe.runIf(hasEngine)('the reaper', () => {
@@ -22,8 +22,8 @@ describe.runIf(hasEngine)('the reaper', () => {
   afterEach(async () => {
     for (const owner of owners.splice(0)) owner.kill('SIGKILL');
     for (const run of runs.splice(0)) {
-      await removeRun(engineHere(), run);
-      await engineHere()
+      await removeRun(localEngine(), run);
+      await localEngine()
         .docker.getContainer(`${run}-reaper`)
         .remove({ force: true })
         .catch(() => {});
@@ -53,7 +53,7 @@ describe.runIf(hasEngine)('the reaper', () => {
       const run = newRun('killed');
       const owner = await startOwner(run, true);
       // The reaper removes nothing while its owner is connected.
-      expect(await isAnythingLeft(engineHere(), run)).toBe(true);
+      expect(await isAnythingLeft(localEngine(), run)).toBe(true);
       owner.kill('SIGKILL');
       // A loaded engine is slow.
       const deadline = performance.now() + 120_000;
@@ -68,7 +68,7 @@ describe.runIf(hasEngine)('the reaper', () => {
     async () => {
       const run = newRun('clean');
       {
-        await using _reaper = await startReaper(engineHere(), run);
+        await using _reaper = await startReaper(localEngine(), run);
         expect(await isGone(run)).toBe(false);
       }
       expect(await isGone(run)).toBe(true);
@@ -79,11 +79,11 @@ describe.runIf(hasEngine)('the reaper', () => {
     'the next run removes leftovers of dead processes and keeps resources of live ones',
     { timeout: LIMIT_MS },
     async () => {
-      const engine = engineHere();
+      const engine = localEngine();
       await ensureImage(engine, 'tools');
       const [dead, alive] = [newRun('dead'), newRun('alive')];
       const owner = await startOwner(dead, false);
-      await engine.docker.createVolume({ Name: alive, Labels: labelsOf(alive) });
+      await engine.docker.createVolume({ Name: alive, Labels: createRunLabels(alive) });
       expect(await removeLeftovers(engine)).not.toContain(dead);
       owner.kill('SIGKILL');
       await once(owner, 'exit');

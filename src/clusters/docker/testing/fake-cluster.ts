@@ -15,7 +15,7 @@ let launched = 0;
  * Returns a factory of options for uniquely named clusters of two fake nodes. Call this once at the
  * top of each test file, so that each file owns and removes its own directory.
  */
-export function optionsOfFile(): () => DockerClusterOptions {
+export function createOptionsFactory(): () => DockerClusterOptions {
   // The first launch creates the directory, so nothing is left when tests are skipped.
   const directory = join(tmpdir(), `gong-docker-cluster-${randomUUID()}`);
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -37,7 +37,7 @@ export function until<T>(assertion: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(assertion, { timeout: 30_000, interval: 20 });
 }
 
-export async function ask(
+export async function requestNode(
   cluster: Cluster,
   node: NodeId,
   { path = '/status', limitMs = 10_000 }: { path?: string; limitMs?: number } = {},
@@ -47,5 +47,5 @@ export async function ask(
 }
 
 export function status(cluster: Cluster, node: NodeId): Promise<FakeStatus> {
-  return until(() => ask(cluster, node));
+  return until(() => requestNode(cluster, node));
 }

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type Dockerode from 'dockerode';
 import type { Engine } from '../engine.ts';
-import { labelsOf } from '../labels.ts';
+import { createRunLabels } from '../labels.ts';
 
 /** Runs a shell script in a new container and returns its stdout and stderr. */
 export async function runInContainer(
@@ -15,7 +15,7 @@ export async function runInContainer(
     Image: image,
     Cmd: ['sh', '-c', script],
     Tty: true,
-    Labels: labelsOf('test'),
+    Labels: createRunLabels('test'),
     HostConfig: { NetworkMode: 'none', ...host },
   });
   try {

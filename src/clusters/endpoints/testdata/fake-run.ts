@@ -18,5 +18,5 @@ const hooks = await Hooks.open({
 });
 const starting = hooks.start(script, '4711');
 if (waitsFor === 'start') await starting;
-process.stdout.write(`${hooks.guardianPid}\n`);
+process.stdout.write(`${hooks.watchdogPid}\n`);
 await sleep(60_000);

@@ -8,7 +8,7 @@ import { claimPorts } from '../ports.ts';
 import { HOST } from '../protocol.ts';
 
 /** One end of a test connection, which records everything that it receives. */
-export class End {
+export class ConnectionEnd {
   readonly socket: Socket;
   readonly #hash = createHash('sha256');
   bytes = 0;
@@ -35,9 +35,13 @@ export class End {
 }
 
 /** Listens on the peer port of the destination node and records each connection. */
-export async function openServer(port: number): Promise<{ ends: End[]; close: () => void }> {
-  const ends: End[] = [];
-  const server = createServer({ allowHalfOpen: true }, (socket) => ends.push(new End(socket)));
+export async function openServer(
+  port: number,
+): Promise<{ ends: ConnectionEnd[]; close: () => void }> {
+  const ends: ConnectionEnd[] = [];
+  const server = createServer({ allowHalfOpen: true }, (socket) =>
+    ends.push(new ConnectionEnd(socket)),
+  );
   server.listen(port, HOST);
   await once(server, 'listening');
   const close = (): void => {
@@ -49,9 +53,9 @@ export async function openServer(port: number): Promise<{ ends: End[]; close: ()
 }
 
 /** Connects to a link as the source node would. */
-export async function dial(port: number): Promise<End> {
+export async function dial(port: number): Promise<ConnectionEnd> {
   const socket = connect({ host: HOST, port, allowHalfOpen: true });
-  const end = new End(socket);
+  const end = new ConnectionEnd(socket);
   onTestFinished(() => void socket.destroy());
   await once(socket, 'connect');
   return end;
@@ -61,7 +65,7 @@ export async function dial(port: number): Promise<End> {
 export interface OpenLink {
   readonly port: number;
   readonly targetPort: number;
-  readonly server: { readonly ends: readonly End[]; readonly close: () => void };
+  readonly server: { readonly ends: readonly ConnectionEnd[]; readonly close: () => void };
   readonly proxy: LinkProxy;
 }
 
@@ -80,7 +84,9 @@ export function until(assertion: () => void): Promise<void> {
 }
 
 /** Connects through the link and exchanges one message in each direction. */
-export async function connectThrough(link: OpenLink): Promise<{ from: End; to: End }> {
+export async function connectThrough(
+  link: OpenLink,
+): Promise<{ from: ConnectionEnd; to: ConnectionEnd }> {
   const index = link.server.ends.length;
   const from = await dial(link.port);
   await until(() => expect(link.server.ends.length).toBe(index + 1));
@@ -92,7 +98,7 @@ export async function connectThrough(link: OpenLink): Promise<{ from: End; to: E
 }
 
 /** Runs round trips through another link, so that any data that could cross a proxy has crossed. */
-export async function letPassWhatCan(): Promise<void> {
+export async function drainProxies(): Promise<void> {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   to.socket.on('data', (chunk) => to.socket.write(chunk));

@@ -22,7 +22,7 @@ export interface CommandLine {
  * Reads a kit's command lines: an exit code, then the arguments of `gong`, quoted if they contain
  * spaces.
  */
-export function commandLinesOf(kit: string): readonly CommandLine[] {
+export function readCommandLines(kit: string): readonly CommandLine[] {
   return FILES.flatMap((file) => readFileSync(path.join(kit, file), 'utf8').split('\n'))
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map(parseLine);
@@ -33,7 +33,7 @@ function parseLine(line: string): CommandLine {
     line.matchAll(/"([^"]*)"|\S+/g),
     ([word, quoted]) => quoted ?? word,
   );
-  const type = typeOf(args);
+  const type = classifyCommand(args);
   // A fixed seed gives the same fault plan and the same operations every time.
   const drawsSeed =
     (type === 'live' || type === 'plan') && SEEDED.has(args[0] ?? '') && !args.includes('--seed');
@@ -41,7 +41,7 @@ function parseLine(line: string): CommandLine {
   return { text: line.slice(code.length + 1), exit: Number(code), args: [...args, ...seed], type };
 }
 
-function typeOf(args: readonly string[]): CommandLine['type'] {
+function classifyCommand(args: readonly string[]): CommandLine['type'] {
   if (args.includes('--dry-run')) return 'plan';
   if (LIVE.has(args[0] ?? '')) return 'live';
   return args.some((arg) => arg.startsWith('DIR/')) ? 'stored' : 'other';
@@ -51,7 +51,7 @@ function typeOf(args: readonly string[]): CommandLine['type'] {
  * Finds the earlier lines that fill a directory which this line uses. For example, a nightly run
  * continues the log that `gong merge` wrote.
  */
-export function prerequisitesOf(
+export function findPrerequisites(
   line: CommandLine,
   all: readonly CommandLine[],
 ): readonly CommandLine[] {

@@ -15,7 +15,7 @@ export interface KitTrial {
 }
 
 /** Lists the release kits. A kit holds the programs and stored data of one released commit. */
-export function kitDirectories(): readonly string[] {
+export function listKitDirectories(): readonly string[] {
   return readdirSync(KITS).map((commit) => path.join(KITS, commit));
 }
 

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { start, temporary } from '../gong.ts';
+import { startProcess, createTempDirectory } from '../gong.ts';
 import { must } from '../scenario.ts';
 import { ENTRY_POINTS } from '../surface.ts';
 import type { KitTrial } from './kit.ts';
@@ -12,18 +12,18 @@ export async function runLibraryProgram({
   root,
   id,
 }: KitTrial): Promise<Readonly<Record<string, unknown>>> {
-  await using place = await temporary();
-  const cwd = path.join(place.path, 'programs');
+  await using directory = await createTempDirectory();
+  const cwd = path.join(directory.path, 'programs');
   cpSync(path.join(kit, 'programs'), cwd, { recursive: true });
-  installSources(root, place.path);
-  const { code, stdout, stderr } = await start(['library.ts'], { id, cwd }).ended;
+  installSources(root, directory.path);
+  const { code, stdout, stderr } = await startProcess(['library.ts'], { id, cwd }).ended;
   must(code === 0, `library.ts: exit ${code}\n${stderr}`);
   return JSON.parse(stdout);
 }
 
 /** Installs the sources of a checkout as the package `gong`. The scenario `package` tests the built package. */
-function installSources(root: string, place: string): void {
-  const home = path.join(place, 'node_modules/gong');
+function installSources(root: string, directory: string): void {
+  const home = path.join(directory, 'node_modules/gong');
   mkdirSync(home, { recursive: true });
   const exports = Object.entries(ENTRY_POINTS).map(([name, file]) => {
     const subpath = name.replace('gong/', './');

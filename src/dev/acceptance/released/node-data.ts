@@ -2,9 +2,9 @@ import { cpSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { RUNTIME_FLAGS } from '../../../raft/node/config.ts';
-import { fieldsOf, type Output } from '../documents.ts';
-import { start, temporary } from '../gong.ts';
-import { until } from '../processes.ts';
+import { listFieldTypes, type Output } from '../documents.ts';
+import { startProcess, createTempDirectory } from '../gong.ts';
+import { waitUntil } from '../processes.ts';
 import { must } from '../scenario.ts';
 import { type KitTrial, readKitJson } from './kit.ts';
 import { freePort } from '../../../raft/node/testing/ports.ts';
@@ -42,17 +42,17 @@ const REQUESTS: Readonly<Record<string, object | undefined>> = {
   'GET /healthz': undefined,
 };
 
-interface Answer {
+interface ResponseBody {
   readonly value?: unknown;
   readonly applied?: boolean;
   readonly role?: string;
 }
 
 type Send = (route: string, more?: RequestInit) => Promise<Response>;
-type Ask = (route: string, more?: RequestInit) => Promise<Answer>;
+type SendJson = (route: string, more?: RequestInit) => Promise<ResponseBody>;
 
 /** An entry of `held.json`: the session and the lock that a client held when the data were stored. */
-interface Held {
+interface HeldResources {
   readonly session: number;
   /** A key with a number, which the session increments. */
   readonly counter: string;
@@ -78,7 +78,7 @@ export async function runNode({
   root,
   id,
 }: KitTrial): Promise<Readonly<Record<string, Output>>> {
-  await using data = await temporary();
+  await using data = await createTempDirectory();
   cpSync(path.join(kit, 'node-data'), data.path, { recursive: true });
   const [clientPort, peerPort] = [await freePort(), await freePort()];
   const flags = [
@@ -89,29 +89,33 @@ export async function runNode({
     // A slow disk must not turn a write into a timeout.
     '--set=raft.requestTimeout=30s',
   ];
-  const node = start([...RUNTIME_FLAGS, path.join(root, 'src/raft/node/main.ts'), ...flags], {
-    id,
-  });
+  const node = startProcess(
+    [...RUNTIME_FLAGS, path.join(root, 'src/raft/node/main.ts'), ...flags],
+    {
+      id,
+    },
+  );
   const send: Send = async (route, more = {}) => {
     const [method = '', url = ''] = route.split(' ');
     const options = { method, signal: AbortSignal.timeout(60_000), ...more };
     return fetch(`http://127.0.0.1:${clientPort}${url}`, options);
   };
-  const ask: Ask = async (route, more) => (await (await send(route, more)).json()) as Answer;
+  const sendJson: SendJson = async (route, more) =>
+    (await (await send(route, more)).json()) as ResponseBody;
   try {
-    await until('the node to lead', 60_000, async () => {
-      must(node.child.exitCode === null, `the node exited: ${node.said()}`);
-      const status = await ask('GET /status').catch(() => undefined);
+    await waitUntil('the node to lead', 60_000, async () => {
+      must(node.child.exitCode === null, `the node exited: ${node.stderrSoFar()}`);
+      const status = await sendJson('GET /status').catch(() => undefined);
       return status?.role === 'leader';
     });
     const expected = readKitJson(kit, 'node-data/expected.json') as Record<string, unknown>;
     for (const [route, value] of Object.entries(expected)) {
-      const answer = await ask(route);
+      const answer = await sendJson(route);
       must(isDeepStrictEqual(answer.value, value), `${route}: ${JSON.stringify(answer)}`);
     }
-    for (const held of readKitJson(kit, 'held.json') as readonly Held[]) {
-      await verifySession(ask, held);
-      await verifyLock(ask, held);
+    for (const held of readKitJson(kit, 'held.json') as readonly HeldResources[]) {
+      await verifySession(sendJson, held);
+      await verifyLock(sendJson, held);
     }
     return await callRoutes(send);
   } finally {
@@ -120,7 +124,7 @@ export async function runNode({
   }
 }
 
-function expectAnswer(what: string, answer: Answer, isRight: boolean): void {
+function expectResponse(what: string, answer: ResponseBody, isRight: boolean): void {
   must(isRight, `${what}: ${JSON.stringify(answer)}`);
 }
 
@@ -128,37 +132,45 @@ function expectAnswer(what: string, answer: Answer, isRight: boolean): void {
  * Verifies that the session is alive and that a retried write takes effect once, even across the
  * upgrade.
  */
-async function verifySession(ask: Ask, { session, counter, firstAnswer }: Held): Promise<void> {
-  const kept = await ask(`POST /sessions/${session}`);
-  expectAnswer('a keep-alive', kept, kept.applied === true);
-  const increment = async (sequence: number): Promise<Answer> => {
+async function verifySession(
+  sendJson: SendJson,
+  { session, counter, firstAnswer }: HeldResources,
+): Promise<void> {
+  const keepAlive = await sendJson(`POST /sessions/${session}`);
+  expectResponse('a keep-alive', keepAlive, keepAlive.applied === true);
+  const increment = async (sequence: number): Promise<ResponseBody> => {
     const headers = { 'gong-session': `${session}/${sequence}` };
-    return ask(`POST /kv/${counter}/incr`, { headers, body: '{"by":1}' });
+    return sendJson(`POST /kv/${counter}/incr`, { headers, body: '{"by":1}' });
   };
   if (firstAnswer !== undefined) {
     const stored = await increment(1);
-    expectAnswer('a retry of a stored write', stored, stored.value === firstAnswer);
+    expectResponse('a retry of a stored write', stored, stored.value === firstAnswer);
   }
   const [first, second] = [await increment(2), await increment(2)];
   const isOnce = typeof first.value === 'number' && first.value === second.value;
-  expectAnswer('a retry of a new write', second, isOnce);
+  expectResponse('a retry of a new write', second, isOnce);
 }
 
 /**
  * Verifies that the lock is held until its owner releases it, and that the next token is greater.
  */
-async function verifyLock(ask: Ask, { lock, owner, token }: Held): Promise<void> {
-  const holder = await ask(`GET /lock/${lock}`);
+async function verifyLock(
+  sendJson: SendJson,
+  { lock, owner, token }: HeldResources,
+): Promise<void> {
+  const holder = await sendJson(`GET /lock/${lock}`);
   const { value } = holder;
   const isHeld = typeof value === 'object' && value !== null && 'owner' in value;
-  expectAnswer('the holder of the lock', holder, isHeld && value.owner === owner);
+  expectResponse('the holder of the lock', holder, isHeld && value.owner === owner);
   const acquire = { body: '{"owner":"another","ttlMs":1000}' };
-  const refused = await ask(`POST /lock/${lock}/acquire`, acquire);
-  expectAnswer('acquiring a held lock', refused, refused.applied === false);
-  const released = await ask(`POST /lock/${lock}/release`, { body: JSON.stringify({ token }) });
-  expectAnswer('releasing the lock', released, released.applied === true);
-  const taken = await ask(`POST /lock/${lock}/acquire`, acquire);
-  expectAnswer('the next token', taken, typeof taken.value === 'number' && taken.value > token);
+  const refused = await sendJson(`POST /lock/${lock}/acquire`, acquire);
+  expectResponse('acquiring a held lock', refused, refused.applied === false);
+  const released = await sendJson(`POST /lock/${lock}/release`, {
+    body: JSON.stringify({ token }),
+  });
+  expectResponse('releasing the lock', released, released.applied === true);
+  const taken = await sendJson(`POST /lock/${lock}/acquire`, acquire);
+  expectResponse('the next token', taken, typeof taken.value === 'number' && taken.value > token);
 }
 
 async function callRoutes(send: Send): Promise<Readonly<Record<string, Output>>> {
@@ -166,7 +178,7 @@ async function callRoutes(send: Send): Promise<Readonly<Record<string, Output>>>
   for (const [route, body] of Object.entries(REQUESTS)) {
     const response = await send(route, body && { body: JSON.stringify(body) });
     const text = await response.text();
-    const fields = route === 'GET /metrics' ? metricTypes(text) : fieldsOf(JSON.parse(text));
+    const fields = route === 'GET /metrics' ? metricTypes(text) : listFieldTypes(JSON.parse(text));
     outputs[route] = { fields, values: { status: response.status } };
   }
   return outputs;

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Output } from '../documents.ts';
 import { must } from '../scenario.ts';
-import { surfaceOf } from '../surface.ts';
-import { commandLinesOf } from './command-lines.ts';
+import { readSurface } from '../surface.ts';
+import { readCommandLines } from './command-lines.ts';
 import { runLibraryProgram } from './library.ts';
 import { runNode } from './node-data.ts';
 import { runCommandLine } from './run-command-line.ts';
@@ -13,7 +13,7 @@ const [root, kit] = process.argv.slice(2).map((argument) => path.resolve(argumen
 must(root !== undefined && kit !== undefined, 'usage: npm run record-kit -- CHECKOUT KIT');
 const trial = { root, kit, id: `record-${process.pid}` };
 
-const lines = commandLinesOf(kit);
+const lines = readCommandLines(kit);
 const outputs: Record<string, Output> = {};
 for (const line of lines) outputs[line.text] = await runCommandLine(line, lines, trial);
 
@@ -21,7 +21,7 @@ const recorded = {
   'commands.json': outputs,
   'routes.json': await runNode(trial),
   'library.json': await runLibraryProgram(trial),
-  'surface.json': await surfaceOf(root),
+  'surface.json': await readSurface(root),
 };
 for (const [name, value] of Object.entries(recorded)) {
   writeFileSync(path.join(kit, name), `${JSON.stringify(value, null, 1)}\n`);

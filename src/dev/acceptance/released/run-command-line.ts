@@ -1,16 +1,16 @@
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { machineKind } from '../../../results/machine.ts';
-import { fieldsOf, type Output, type Values, valuesOf } from '../documents.ts';
-import { type Ended, start, temporary } from '../gong.ts';
+import { listFieldTypes, type Output, type Values, collectValues } from '../documents.ts';
+import { type ProcessResult, startProcess, createTempDirectory } from '../gong.ts';
 import { must } from '../scenario.ts';
-import { type CommandLine, prerequisitesOf } from './command-lines.ts';
+import { type CommandLine, findPrerequisites } from './command-lines.ts';
 import type { KitTrial } from './kit.ts';
 
 /** JSON fields whose values depend on neither the machine nor the date, for any command. */
-const CONSTANT = /^(schema|exit|(verdict\.)?valid|earlierControls\.\w+)$/;
+const CONSTANT_FIELDS = /^(schema|exit|(verdict\.)?valid|earlierControls\.\w+)$/;
 /** JSON fields whose values follow from the stored data alone. */
-const DERIVED =
+const DERIVED_FIELDS =
   /(^|\.)(schema|exit|valid|invalid|model|isolation|seed|target|workload|operations|completed|crashed|failed|total|reads|stale|maxNs|answer|medians\[\d\]|runs|judged|violated|cells?|planted|found)$/;
 const HEADLINE = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UNKNOWN)\b/m;
 
@@ -26,8 +26,8 @@ export async function runCommandLine(
   all: readonly CommandLine[],
   { kit, root, id }: KitTrial,
 ): Promise<Output> {
-  await using place = await temporary();
-  const [copy, out] = [path.join(place.path, 'kit'), path.join(place.path, 'out')];
+  await using directory = await createTempDirectory();
+  const [copy, out] = [path.join(directory.path, 'kit'), path.join(directory.path, 'out')];
   cpSync(kit, copy, { recursive: true });
   mkdirSync(out);
   adoptBaseline(path.join(copy, 'results/baseline.json'));
@@ -35,11 +35,11 @@ export async function runCommandLine(
     /^DIR\b.*\*/.test(arg)
       ? globSync(arg.slice('DIR/'.length), { cwd: copy }).map((name) => path.join(copy, name))
       : [arg.replace(/^DIR\b/, copy).replace(/^OUT\b/, out)];
-  const run = async ({ args, exit }: CommandLine): Promise<Ended> => {
+  const run = async ({ args, exit }: CommandLine): Promise<ProcessResult> => {
     // In CI, the violations of the kit must not appear in the job's own summary.
     const env = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
-    const words = [path.join(root, 'src/cli/gong.mjs'), ...args.flatMap(expand)];
-    const ended = await start(words, { id, cwd: out, env }).ended;
+    const argv = [path.join(root, 'src/cli/gong.mjs'), ...args.flatMap(expand)];
+    const ended = await startProcess(argv, { id, cwd: out, env }).ended;
     const { code, stdout, stderr } = ended;
     must(
       code === exit,
@@ -47,15 +47,15 @@ export async function runCommandLine(
     );
     return ended;
   };
-  for (const earlier of prerequisitesOf(line, all)) await run(earlier);
+  for (const earlier of findPrerequisites(line, all)) await run(earlier);
   const ended = await run(line);
   const document: unknown = line.args.includes('--json') ? JSON.parse(ended.stdout) : {};
   return {
-    fields: fieldsOf(document),
+    fields: listFieldTypes(document),
     values: {
-      ...valuesOf(document, line.type === 'stored' ? DERIVED : CONSTANT),
-      ...valuesInText(line, ended),
-      ...filesIn(out),
+      ...collectValues(document, line.type === 'stored' ? DERIVED_FIELDS : CONSTANT_FIELDS),
+      ...extractTextValues(line, ended),
+      ...listWrittenFiles(out),
     },
   };
 }
@@ -74,7 +74,10 @@ function adoptBaseline(file: string): void {
 }
 
 /** Extracts the parts of the text output that scripts rely on. Prose may change and is left out. */
-function valuesInText({ args, type }: CommandLine, { code, stdout, stderr }: Ended): Values {
+function extractTextValues(
+  { args, type }: CommandLine,
+  { code, stdout, stderr }: ProcessResult,
+): Values {
   const [headline] = HEADLINE.exec(stdout) ?? [];
   const [errorCode] = code === 64 ? (/^GONG-E\d+/m.exec(stderr) ?? []) : [];
   return {
@@ -85,7 +88,7 @@ function valuesInText({ args, type }: CommandLine, { code, stdout, stderr }: End
 }
 
 /** Lists the names of the written files, and the columns of each CSV file. */
-function filesIn(out: string): Values {
+function listWrittenFiles(out: string): Values {
   const values: Record<string, string | boolean> = {};
   for (const file of globSync('**/*.*', { cwd: out }).toSorted()) {
     const name = path.basename(file);

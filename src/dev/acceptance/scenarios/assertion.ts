@@ -1,16 +1,16 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const SCREEN = { rows: 24, columns: 80 };
-const WORDS = 'the commit index went backwards';
+const FATAL_MESSAGE = 'the commit index went backwards';
 
 /** Ways in which the store fails at its 20th write. */
 const FAILURES = [
   {
     name: 'a node that dies by an assertion, followed by a long dump',
-    code: `try { assert.fail('${WORDS}'); } catch (error) {
+    code: `try { assert.fail('${FATAL_MESSAGE}'); } catch (error) {
       writeSync(2, error.stack + '\\n' + 'thread 7: waiting\\n'.repeat(500));
       process.exit(2);
     }`,
@@ -18,13 +18,13 @@ const FAILURES = [
   },
   {
     name: 'a node that logs a fatal line and keeps running',
-    code: `writeSync(2, 'CORRUPT: ${WORDS}\\n');`,
+    code: `writeSync(2, 'CORRUPT: ${FATAL_MESSAGE}\\n');`,
     members: 'fatalPatterns: [/^CORRUPT: /],',
   },
 ];
 
 /** Returns a module that is preloaded into the store and runs `code` at the 20th write. */
-const saboteur = (code: string): string => `
+const createFailureModule = (code: string): string => `
 import assert from 'node:assert';
 import { subscribe } from 'node:diagnostics_channel';
 import { writeSync } from 'node:fs';
@@ -51,20 +51,20 @@ export const assertion: Scenario = {
   promise:
     'a node that dies by an assertion or logs a fatal line ends the run with exit 6, and its ' +
     'message is on the first screen',
-  async run({ id, say }) {
+  async run({ id, log }) {
     for (const { name, code, members } of FAILURES) {
-      await using project = await temporary();
+      await using project = await createTempDirectory();
       const cwd = project.path;
       await copyFile(path.join(ROOT, 'src/targets/testdata/my-target.ts'), `${cwd}/my-target.ts`);
-      await writeFile(`${cwd}/saboteur.mjs`, saboteur(code));
+      await writeFile(`${cwd}/saboteur.mjs`, createFailureModule(code));
       await writeFile(`${cwd}/failing.ts`, targetFile(members));
       const args = 'run --target ./failing.ts --nodes 1 --duration 4s'.split(' ');
-      const { code: exit, stdout, stderr } = await gong([...args, ...UNHURRIED], { id, cwd });
+      const { code: exit, stdout, stderr } = await gong([...args, ...LOW_RATE_FLAGS], { id, cwd });
       must(exit === 6, `${name} ended the run with ${exit}\n${stdout}${stderr}`);
       const rows = stdout.match(new RegExp(`.{1,${SCREEN.columns}}`, 'g')) ?? [];
       const screen = rows.slice(0, SCREEN.rows).join('');
-      must(screen.includes(WORDS), `the first screen lacks the node's message:\n${stdout}`);
-      say(`${name}: exit 6, ${stdout.split('\n')[0]}`);
+      must(screen.includes(FATAL_MESSAGE), `the first screen lacks the node's message:\n${stdout}`);
+      log(`${name}: exit 6, ${stdout.split('\n')[0]}`);
     }
   },
 };

@@ -1,5 +1,5 @@
-import { start } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { startProcess } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The fuzzers for each kind of input that a node accepts. */
@@ -10,17 +10,17 @@ export const badInputs: Scenario = {
   promise:
     '100,000 bad inputs each to the peer protocol, HTTP API, WAL and snapshots cause no ' +
     'crash, hang or loss of acknowledged data, and all damage is reported',
-  async run({ isShort, id, say }) {
+  async run({ isShort, id, log }) {
     // Unit tests cover thousands of inputs; the short form only tests the command.
     const inputs = isShort ? 200 : 100_000;
     for (const target of TARGETS) {
       const args = ['src/dev/fuzz/raft/main.ts', '--target', target, '--inputs', String(inputs)];
-      const run = await start([...args, '--seed', '7'], { id }).ended;
+      const run = await startProcess([...args, '--seed', '7'], { id }).ended;
       must(run.code === 0, `${target}: exit ${run.code}: ${run.stdout}${run.stderr}`);
       const given = Number(/passed (\d+) inputs/.exec(run.stdout)?.[1] ?? 0);
       must(given >= inputs, `${target}: ${run.stdout}`);
-      for (const line of run.stdout.trimEnd().split('\n')) say(line);
+      for (const line of run.stdout.trimEnd().split('\n')) log(line);
     }
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
   },
 };

@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { type OperationCounts, sumCounts } from '../../../analysis/statistics/operation-counts.ts';
-import type { Figures } from '../../../experiments/bench/load/figures.ts';
+import type { Measurement } from '../../../experiments/bench/load/measurement.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import { LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
-import { allEnded } from '../../../lib/all-ended.ts';
-import { stealSecondsOfMachine } from '../../../lib/processes/use.ts';
-import { gong, ROOT, temporary } from '../gong.ts';
+import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
+import { stealSecondsOfMachine } from '../../../lib/processes/usage.ts';
+import { gong, ROOT, createTempDirectory } from '../gong.ts';
 import { type Behaviour, type LogEntry, startRaftApiMock } from '../raft-api-mock.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -58,7 +58,7 @@ export const benchAccounting: Scenario = {
     if (context.isShort) {
       // Counts do not depend on the speed of the machine, so the trials can share it.
       const trials = GENERATORS.map((generator) => ({ generator, ...SLOW, measuredMs: 600 }));
-      await allEnded(trials.map((trial) => runTrial(trial, context)));
+      await awaitAllSettled(trials.map((trial) => runTrial(trial, context)));
       return;
     }
     const deviations: string[] = [];
@@ -84,7 +84,7 @@ async function runUndisturbedTrial(
     const share = (stealSecondsOfMachine() - stolenBefore) / cpuSeconds;
     const isValid = share <= STEAL_SHARE_MAX;
     const steal = `steal time ${(100 * share).toFixed(2)} %, ${deviations.length} out of tolerance`;
-    context.say(isValid ? steal : `${steal}: the timings of this attempt are discarded`);
+    context.log(isValid ? steal : `${steal}: the timings of this attempt are discarded`);
     if (isValid) return deviations;
   }
   return [`${trial.generator.name}: too much steal time in ${ATTEMPTS_MAX} attempts`];
@@ -95,9 +95,9 @@ async function runUndisturbedTrial(
  */
 async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonly string[]> {
   const { generator, latencyMs, connections, measuredMs } = trial;
-  const { id, isShort, say } = context;
-  await using results = await temporary();
-  await using mock = await startRaftApiMock(behaviourOf(trial, { hasTimeout: !isShort }));
+  const { id, isShort, log: say } = context;
+  await using results = await createTempDirectory();
+  await using mock = await startRaftApiMock(createMockBehaviour(trial, { hasTimeout: !isShort }));
   const operations = MEASUREMENTS.map(({ operation }) => operation).join(',');
   const load = `--operations ${operations} --connections ${connections} --keys 20 --duration ${measuredMs}ms`;
   const ended = await gong(
@@ -135,7 +135,7 @@ async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonl
  *
  * @param options.hasTimeout - whether one request of the last measurement gets no response
  */
-function behaviourOf(
+function createMockBehaviour(
   { latencyMs, measuredMs }: Trial,
   { hasTimeout }: { readonly hasTimeout: boolean },
 ): Behaviour {
@@ -186,9 +186,9 @@ function checkCounts(subject: string, counts: OperationCounts, log: readonly Log
 
 /** Returns the figures that are out of tolerance. */
 function compareTimings(
-  figures: Figures,
+  figures: Measurement,
   log: readonly LogEntry[],
-  say: ScenarioContext['say'],
+  say: ScenarioContext['log'],
 ): readonly string[] {
   const timed = withStartTimes(log, figures.askedPerSecond);
   const intervalBeganMs = (timed[0]?.startedMs ?? 0) + LEAD_IN_MS;

@@ -2,12 +2,12 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { median } from '../../benchmarks/checker/measure.ts';
 import {
-  cpuSecondsOf,
-  cpuSecondsOfEnded,
+  readCpuSeconds,
+  readChildCpuSeconds,
   cpuSecondsOfMachine,
-} from '../../../lib/processes/use.ts';
-import { type Ended, gong, ROOT, start, temporary } from '../gong.ts';
-import { nothingLeft, until } from '../processes.ts';
+} from '../../../lib/processes/usage.ts';
+import { type ProcessResult, gong, ROOT, startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { Nodes } from '../../nodes.ts';
@@ -22,7 +22,7 @@ const WARM_UP_SECONDS = 15;
 /** A pair counts as undisturbed if other programs used less than this share of a core. */
 const OTHERS_CORES_MAX = 0.35;
 const CONNECTIONS = '16';
-const BRIEF = ['--connections', '8', '--duration', '500ms'];
+const SHORT_LOAD_FLAGS = ['--connections', '8', '--duration', '500ms'];
 
 export const bench: Scenario = {
   name: 'bench',
@@ -31,24 +31,27 @@ export const bench: Scenario = {
     'of standalone autocannon on the same node; a violation exits 1, and Ctrl-C 130',
   isQuiet: true,
   async run(context) {
-    await using results = await temporary();
-    const began = (args: readonly string[]): Promise<Ended> =>
+    await using results = await createTempDirectory();
+    const runBench = (args: readonly string[]): Promise<ProcessResult> =>
       gong(['bench', ...args, '--results-dir', results.path], { id: context.id });
-    await printsItsTable(context, began);
-    await endsWithWrongAnswers(context, began);
-    await endsAtCtrlC(context, results.path);
+    await checkTable(context, runBench);
+    await checkViolation(context, runBench);
+    await checkInterruption(context, results.path);
     if (!context.isShort) {
-      await agreesWithAutocannon(context, began, path.join(results.path, 'nodes'));
+      await compareWithAutocannon(context, runBench, path.join(results.path, 'nodes'));
     }
   },
 };
 
-type Began = (args: readonly string[]) => Promise<Ended>;
+type RunBench = (args: readonly string[]) => Promise<ProcessResult>;
 
-async function printsItsTable({ isShort, id, say }: ScenarioContext, began: Began): Promise<void> {
-  const ended = await began(['--nodes', '3', ...(isShort ? BRIEF : [])]);
+async function checkTable(
+  { isShort, id, log }: ScenarioContext,
+  runBench: RunBench,
+): Promise<void> {
+  const ended = await runBench(['--nodes', '3', ...(isShort ? SHORT_LOAD_FLAGS : [])]);
   must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
-  for (const line of ended.stdout.trimEnd().split('\n')) say(line);
+  for (const line of ended.stdout.trimEnd().split('\n')) log(line);
   must(/^operation .*ceiling\/s/.test(ended.stdout), 'the table has no ceiling');
   must(/^answers +linearizable/m.test(ended.stdout), 'the output does not report the verdict');
   const directory = ended.stderr.trimEnd().split(/\s+/).at(-1) ?? '';
@@ -58,24 +61,30 @@ async function printsItsTable({ isShort, id, say }: ScenarioContext, began: Bega
     csv.trimEnd().split('\n').length === figures.length + 1,
     'bench.csv does not have one row for each measurement',
   );
-  say(`${ended.seconds.toFixed(1)} s in all`);
+  log(`${ended.seconds.toFixed(1)} s in all`);
   must(isShort || ended.seconds < SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
-  await nothingLeft(id);
+  await assertNoProcessLeft(id);
 }
 
-async function endsWithWrongAnswers({ say }: ScenarioContext, began: Began): Promise<void> {
+async function checkViolation({ log }: ScenarioContext, runBench: RunBench): Promise<void> {
   const planted = ['--defect', 'client-reads-old-values'];
-  const ended = await began([...planted, ...BRIEF]);
+  const ended = await runBench([...planted, ...SHORT_LOAD_FLAGS]);
   must(ended.code === 1, `a planted bug ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
   const line = ended.stdout.split('\n').find((one) => one.startsWith('NO RESULT'));
   must(line !== undefined, `the output does not report the violation\n${ended.stdout}`);
-  say(`exit 1  ${line}`);
+  log(`exit 1  ${line}`);
 }
 
-async function endsAtCtrlC({ id, say }: ScenarioContext, results: string): Promise<void> {
-  const args = ['src/cli/gong.mjs', 'bench', ...BRIEF, '--connections', '1,2,3,4,5,6,7,8'];
-  const run = start([...args, '--results-dir', results], { id });
-  await until('the first figures', 120_000, () => /^write, .*\/s/m.test(run.said()));
+async function checkInterruption({ id, log }: ScenarioContext, results: string): Promise<void> {
+  const args = [
+    'src/cli/gong.mjs',
+    'bench',
+    ...SHORT_LOAD_FLAGS,
+    '--connections',
+    '1,2,3,4,5,6,7,8',
+  ];
+  const run = startProcess([...args, '--results-dir', results], { id });
+  await waitUntil('the first figures', 120_000, () => /^write, .*\/s/m.test(run.stderrSoFar()));
   run.child.kill('SIGINT');
   const ended = await run.ended;
   must(ended.code === 130, `Ctrl-C ended it with ${ended.code}\n${ended.stderr}`);
@@ -83,8 +92,8 @@ async function endsAtCtrlC({ id, say }: ScenarioContext, results: string): Promi
     /^write +1 /m.test(ended.stdout),
     `the completed measurements are not shown\n${ended.stdout}`,
   );
-  await nothingLeft(id);
-  say('Ctrl-C: exit 130, completed measurements shown, no process left');
+  await assertNoProcessLeft(id);
+  log('Ctrl-C: exit 130, completed measurements shown, no process left');
 }
 
 /** Gong's throughput, and the mean of the autocannon runs directly before and after it. */
@@ -96,9 +105,9 @@ interface Pair {
 }
 
 /** Loads the leader of one cluster alternately with `gong bench` and with autocannon. */
-async function agreesWithAutocannon(
-  { id, say }: ScenarioContext,
-  began: Began,
+async function compareWithAutocannon(
+  { id, log }: ScenarioContext,
+  runBench: RunBench,
   directory: string,
 ): Promise<void> {
   await using nodes = await Nodes.start({ target: makeRaftTarget(), directory });
@@ -116,7 +125,7 @@ async function agreesWithAutocannon(
         `${SECONDS}s`,
         '--json',
       ];
-      const ended = await began(args);
+      const ended = await runBench(args);
       must(ended.code === 0, `ended with ${ended.code}\n${ended.stderr}`);
       return JSON.parse(ended.stdout).figures[0].perSecond;
     };
@@ -128,13 +137,13 @@ async function agreesWithAutocannon(
     const pairs: Pair[] = [];
     const quiet = (): readonly Pair[] => pairs.filter(({ others }) => others <= OTHERS_CORES_MAX);
     while (pairs.length < PAIRS_MAX && quiet().length < PAIRS) {
-      const watch = new OthersWatch(nodes.pids);
+      const watch = new BackgroundCpuMeter(nodes.pids);
       const ours = await bench();
       const after = await byHand();
       const pair = { ours, theirs: (before + after) / 2, others: watch.cores() };
       before = after;
       pairs.push(pair);
-      say(
+      log(
         `${operation}: ${ours.toFixed(0)}/s, by hand ${pair.theirs.toFixed(0)}/s, ` +
           `others used ${pair.others.toFixed(2)} cores`,
       );
@@ -144,7 +153,7 @@ async function agreesWithAutocannon(
     const ratios = counted.map(({ ours, theirs }) => ours / theirs);
     const [least, most] = [Math.min(...ratios), Math.max(...ratios)];
     const ratio = median(ratios);
-    say(
+    log(
       `${operation}: ${ratio.toFixed(3)} of it, the median of ${ratios.length} pairs ` +
         `(${least.toFixed(2)} to ${most.toFixed(2)})`,
     );
@@ -153,7 +162,7 @@ async function agreesWithAutocannon(
 }
 
 /** Measures the CPU use of programs that this scenario did not start. */
-class OthersWatch {
+class BackgroundCpuMeter {
   readonly #pids: readonly number[];
   readonly #first: { readonly atMs: number; readonly seconds: number };
 
@@ -173,8 +182,8 @@ class OthersWatch {
   }
 
   #read(): { readonly atMs: number; readonly seconds: number } {
-    const running = this.#pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
-    const own = running + cpuSecondsOf(process.pid) + cpuSecondsOfEnded(process.pid);
+    const running = this.#pids.reduce((sum, pid) => sum + readCpuSeconds(pid), 0);
+    const own = running + readCpuSeconds(process.pid) + readChildCpuSeconds(process.pid);
     return { atMs: performance.now(), seconds: cpuSecondsOfMachine() - own };
   }
 }
@@ -190,7 +199,7 @@ async function autocannon(
   const load = ['-c', CONNECTIONS, '-d', String(at.seconds)];
   const warmUp = ['--warmup', '[', '-c', CONNECTIONS, '-d', '1', ']'];
   const args = [...load, ...warmUp, '--json', ...(operation === 'write' ? write : [])];
-  const run = start([program, ...args, `${at.leader}/kv/by-hand?consistency=linearizable`], {
+  const run = startProcess([program, ...args, `${at.leader}/kv/by-hand?consistency=linearizable`], {
     id: at.id,
   });
   const ended = await run.ended;

@@ -1,16 +1,16 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PlantedFaults } from '../../../targets/testing/small-store.ts';
-import { type Ended, gong, temporary } from '../gong.ts';
-import { example, startStore, STORE_PROGRAM } from '../own-store.ts';
-import { nothingLeft } from '../processes.ts';
+import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
+import { readExampleTarget, startStore, STORE_PROGRAM } from '../external-store.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 /**
  * Startup, operations, healing and final reads all have timeouts, so every case ends in this time.
  */
 const SECONDS_MAX = 90;
-const NOBODY = 'http://127.0.0.1:9';
+const CLOSED_ENDPOINT = 'http://127.0.0.1:9';
 
 interface Case {
   readonly name: string;
@@ -18,101 +18,101 @@ interface Case {
   readonly source: string;
   readonly exits: readonly number[];
   /** The output must match this pattern. */
-  readonly says: RegExp;
+  readonly expected: RegExp;
   /** The external store to run against. By default Gong starts the store. */
   readonly store?: PlantedFaults | 'nobody';
   /** Only the long form runs the case, because it waits for the same timeout as another case. */
   readonly isLong?: boolean;
 }
 
-function launching(command: string, args: string): string {
+function targetWithLaunch(command: string, args: string): string {
   const launch = `launch: ({ clientPort }) => ({ command: ${command}, args: ${args} }),`;
-  return example().replace('  promises:', `  ${launch}\n  promises:`);
+  return readExampleTarget().replace('  promises:', `  ${launch}\n  promises:`);
 }
 
 const storeWith = (planted: PlantedFaults): string =>
-  launching(
+  targetWithLaunch(
     'process.execPath',
     `[${JSON.stringify(STORE_PROGRAM)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`,
   );
 
 /** Returns a target whose probe reports every node as ready. */
-function credulous(): string {
-  return `${example()}\ntarget.probe = async () => ({});\n`;
+function targetWithBlindProbe(): string {
+  return `${readExampleTarget()}\ntarget.probe = async () => ({});\n`;
 }
 
 const exit = 'process.execPath';
 const CASES: readonly Case[] = [
   {
     name: 'a command that does not exist',
-    source: launching(`'/nowhere/store'`, '[]'),
+    source: targetWithLaunch(`'/nowhere/store'`, '[]'),
     exits: [75],
-    says: /GONG-E035/,
+    expected: /GONG-E035/,
   },
   {
     name: 'a store that ends at once',
-    source: launching(exit, `['-e', 'process.exit(3)']`),
+    source: targetWithLaunch(exit, `['-e', 'process.exit(3)']`),
     exits: [75],
-    says: /GONG-E033[\s\S]*n1/,
+    expected: /GONG-E033[\s\S]*n1/,
   },
   {
     name: 'a store that never listens',
     isLong: true,
-    source: launching(exit, `['-e', 'setInterval(() => {}, 1000)']`),
+    source: targetWithLaunch(exit, `['-e', 'setInterval(() => {}, 1000)']`),
     exits: [75],
-    says: /GONG-E033[\s\S]*ECONNREFUSED/,
+    expected: /GONG-E033[\s\S]*ECONNREFUSED/,
   },
   {
     name: 'no server at the endpoint',
-    source: example(),
+    source: readExampleTarget(),
     exits: [75],
-    says: /GONG-E033/,
+    expected: /GONG-E033/,
     store: 'nobody',
   },
   {
     name: 'a store that answers garbage',
     isLong: true,
-    source: example(),
+    source: readExampleTarget(),
     exits: [75],
-    says: /GONG-E033[\s\S]*probe/,
+    expected: /GONG-E033[\s\S]*probe/,
     store: { garbage: '<html>' },
   },
   {
     name: 'a store that hangs',
     isLong: true,
-    source: example(),
+    source: readExampleTarget(),
     exits: [75],
-    says: /GONG-E033/,
+    expected: /GONG-E033/,
     store: { hang: true },
   },
   {
     name: 'a store that returns garbage while its probe always succeeds',
     isLong: true,
-    source: credulous(),
+    source: targetWithBlindProbe(),
     exits: [5],
-    says: /enough-read/,
+    expected: /enough-read/,
     store: { garbage: '<html>' },
   },
   {
     name: 'a store that hangs while its probe always succeeds',
-    source: credulous(),
+    source: targetWithBlindProbe(),
     exits: [5],
-    says: /enough-read/,
+    expected: /enough-read/,
     store: { hang: true },
   },
   {
     name: 'an external store that dies during the run',
     isLong: true,
-    source: example(),
+    source: readExampleTarget(),
     exits: [75],
-    says: /GONG-E155/,
+    expected: /GONG-E155/,
     store: { dieAfter: 100 },
   },
   {
     name: 'a store that Gong started and that dies during the run',
     source: storeWith({ dieAfter: 100 }),
     exits: [6],
-    says: /^NODE CRASHED .*\bn1\b/m,
+    expected: /^NODE CRASHED .*\bn1\b/m,
   },
   {
     name: 'a client that throws',
@@ -122,7 +122,7 @@ const CASES: readonly Case[] = [
       probe: async () => ({}), connect: () => ({ invoke() { return this.nothing.at(0); } }),
     };`,
     exits: [5],
-    says: /enough-read/,
+    expected: /enough-read/,
     store: {},
   },
   {
@@ -133,7 +133,7 @@ const CASES: readonly Case[] = [
       probe: async () => ({}), connect: () => ({ invoke: () => new Promise(() => {}) }),
     };`,
     exits: [5],
-    says: /enough-read/,
+    expected: /enough-read/,
     store: {},
   },
 ];
@@ -145,31 +145,31 @@ export const brokenTargets: Scenario = {
     'verdict, in bounded time and with no process left',
   async run(context) {
     for (const one of CASES) {
-      if (!context.isShort || one.isLong !== true) await tryOne(one, context);
+      if (!context.isShort || one.isLong !== true) await runCase(one, context);
     }
   },
 };
 
-async function tryOne(one: Case, { id, say }: ScenarioContext): Promise<void> {
-  const { name, source, exits, says, store } = one;
-  await using place = await temporary();
-  await writeFile(path.join(place.path, 'my-target.ts'), source);
+async function runCase(one: Case, { id, log }: ScenarioContext): Promise<void> {
+  const { name, source, exits, expected, store } = one;
+  await using directory = await createTempDirectory();
+  await writeFile(path.join(directory.path, 'my-target.ts'), source);
   await using owned = new AsyncDisposableStack();
   const where: string[] = [];
   if (store === undefined) where.push('--nodes', '1');
-  else if (store === 'nobody') where.push('--endpoints', NOBODY);
+  else if (store === 'nobody') where.push('--endpoints', CLOSED_ENDPOINT);
   else where.push('--endpoints', owned.use(await startStore(id, store)).url);
   const args = ['run', '--target', './my-target.ts', '--duration', '4s', ...where];
-  const ended = await gong(args, { id, cwd: place.path });
-  const text = shown(ended);
+  const ended = await gong(args, { id, cwd: directory.path });
+  const text = formatResult(ended);
   must(ended.code !== null && exits.includes(ended.code), `${name}: ${text}`);
-  must(says.test(text), `${name} does not say ${says}: ${text}`);
+  must(expected.test(text), `${name} does not say ${expected}: ${text}`);
   must(!/^\s+at .+:\d+:\d+/m.test(ended.stderr), `${name} shows a stack: ${text}`);
   must(ended.seconds < SECONDS_MAX, `${name} took ${ended.seconds} s`);
-  await nothingLeft(id);
-  say(`${name}: exit ${ended.code} after ${ended.seconds.toFixed(1)} s`);
+  await assertNoProcessLeft(id);
+  log(`${name}: exit ${ended.code} after ${ended.seconds.toFixed(1)} s`);
 }
 
-function shown(ended: Ended): string {
+function formatResult(ended: ProcessResult): string {
   return `exit ${ended.code}\n${ended.stderr}\n${ended.stdout}`;
 }

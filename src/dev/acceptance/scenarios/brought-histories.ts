@@ -1,23 +1,27 @@
 import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
-import { BROUGHT_FOLDER, readBrought, type Brought } from '../../testing/brought.ts';
+import {
+  SAMPLE_HISTORY_FOLDER,
+  readSampleHistories,
+  type SampleHistory,
+} from '../../testing/brought.ts';
 import { BalanceCheck } from '../../../analysis/judge/isolation/balances.ts';
 import { CASES, isPresent } from '../../testing/needs.ts';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { largeCases } from '../large-cases.ts';
 import { RECORDED_CASES } from '../recorded-cases.ts';
-import { isAsRecorded, runsOf } from '../run-case.ts';
+import { hasExpectedResult, prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
-import { sideBySide } from '../side-by-side.ts';
+import { runConcurrently } from '../concurrency.ts';
 
-const VIOLATION: Pick<Brought, 'claim' | 'valid'> = {
+const VIOLATION: Pick<SampleHistory, 'claim' | 'valid'> = {
   claim: '1 is written, then 2, then 1 is read again',
   valid: false,
 };
 
 /** The correct result for each file of the shared collection of users' histories. */
-const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
+const EXPECTED_RESULTS: Readonly<Record<string, Omit<SampleHistory, 'file'>>> = {
   'seconds-with-fractions.csv': VIOLATION,
   'applied-False-python.csv': { claim: 'False means that a CAS found another value', valid: false },
   'etcd-keys-only-range.json': { claim: 'answers with keys alone hold no values', valid: true },
@@ -99,18 +103,18 @@ const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
 };
 
 /** A history file and its folder, which also holds any mapping file. */
-interface Case extends Brought {
+interface Case extends SampleHistory {
   readonly folder: string;
 }
 
 interface CheckLine {
-  readonly valid: Said['valid'];
+  readonly valid: CheckOutput['valid'];
   readonly remarks?: readonly string[];
   readonly failures?: readonly { readonly sentence: string }[];
 }
 
 /** The verdict and the messages for one file. */
-interface Said {
+interface CheckOutput {
   readonly valid: boolean | 'unknown' | null;
   readonly text: string;
 }
@@ -121,36 +125,41 @@ export const broughtHistories: Scenario = {
     'histories from spreadsheets, programs and joined, sorted or truncated logs get the right ' +
     'verdict, or an error with its cause and remedy',
   async run(context) {
-    const own = readBrought().map((one): Case => ({ ...one, folder: BROUGHT_FOLDER }));
-    const all = [...(await casesOfOthers(context)), ...own];
-    const said = context.isShort ? await together(all, context) : await each(all, context);
-    const wrong = all.filter((one) => !isRight(one, said.get(one), context));
+    const own = readSampleHistories().map((one): Case => ({
+      ...one,
+      folder: SAMPLE_HISTORY_FOLDER,
+    }));
+    const all = [...(await listSharedCases(context)), ...own];
+    const outputs = context.isShort
+      ? await checkInBatches(all, context)
+      : await checkEachFile(all, context);
+    const wrong = all.filter((one) => !isRight(one, outputs.get(one), context));
     must(
       wrong.length === 0,
       `${wrong.length} of ${all.length} are wrong: ${wrong.map(({ file }) => file).join(', ')}`,
     );
-    await recordedCases(context);
-    bankOpenedTwice(context);
+    await checkRecordedCases(context);
+    checkBankOpenedTwice(context);
   },
 };
 
 /** Runs each case on the project's own input and on that of the shared collection. */
-async function recordedCases({ id, say }: ScenarioContext): Promise<void> {
-  await using directory = await temporary();
+async function checkRecordedCases({ id, log }: ScenarioContext): Promise<void> {
+  await using directory = await createTempDirectory();
   const cases = [...RECORDED_CASES, ...largeCases()];
-  const runs = runsOf(cases, directory.path, await isPresent('cases', say));
+  const runs = prepareCaseRuns(cases, directory.path, await isPresent('cases', log));
   const wrong: string[] = [];
-  await sideBySide(runs, availableParallelism(), async (run) => {
+  await runConcurrently(runs, availableParallelism(), async (run) => {
     const { code, stdout, stderr } = await gong(run.args, { id, cwd: directory.path });
     const line = `${run.label}: exit ${code}, since ${run.recorded.claim}`;
-    if (isAsRecorded(run, code, stdout + stderr)) say(line);
+    if (hasExpectedResult(run, code, stdout + stderr)) log(line);
     else wrong.push(`${line}\n${(stdout + stderr).slice(0, 1500)}`);
   });
   must(wrong.length === 0, `${wrong.length} of ${runs.length} are wrong:\n${wrong.join('\n')}`);
 }
 
 /** This case has no file: only the workload `bank` records conditions on absent accounts. */
-function bankOpenedTwice({ say }: ScenarioContext): void {
+function checkBankOpenedTwice({ log }: ScenarioContext): void {
   const value = [
     ['if', 'a', null],
     ['write', 'a', 9],
@@ -161,81 +170,81 @@ function bankOpenedTwice({ say }: ScenarioContext): void {
   }
   const names = check.finish('serializable').anomalies.map(({ name }) => name);
   must(names.includes('lost-update'), `a bank that was opened twice shows ${names.join()}`);
-  say('a bank that two transactions opened has lost an update');
+  log('a bank that two transactions opened has lost an update');
 }
 
-async function casesOfOthers({ say }: ScenarioContext): Promise<readonly Case[]> {
-  if (!(await isPresent('cases', say))) return [];
-  const flagged = Object.values(CASES_KNOWN).map(({ flags }) => flags?.mapping);
+async function listSharedCases({ log }: ScenarioContext): Promise<readonly Case[]> {
+  if (!(await isPresent('cases', log))) return [];
+  const flagged = Object.values(EXPECTED_RESULTS).map(({ flags }) => flags?.mapping);
   const files = readdirSync(CASES).filter(
     (file) => file !== 'README.md' && !flagged.includes(file),
   );
   return files.flatMap((file) => {
-    const known = CASES_KNOWN[file];
-    if (known === undefined) say(`${file}: SKIPPED, no expected result is recorded`);
+    const known = EXPECTED_RESULTS[file];
+    if (known === undefined) log(`${file}: SKIPPED, no expected result is recorded`);
     return known === undefined ? [] : [{ ...known, file, folder: CASES }];
   });
 }
 
-function isRight(one: Case, said: Said | undefined, { say }: ScenarioContext): boolean {
+function isRight(one: Case, outputs: CheckOutput | undefined, { log }: ScenarioContext): boolean {
   const { file, claim, valid, says = '' } = one;
-  const isExpected = said?.valid === valid && new RegExp(says).test(said.text);
+  const isExpected = outputs?.valid === valid && new RegExp(says).test(outputs.text);
   const word = valid === null ? 'refused' : valid ? 'linearizable' : 'not linearizable';
-  say(`${file}: ${word}, since ${claim}${isExpected ? '' : ` — WRONG: ${said?.text.trim()}`}`);
+  log(`${file}: ${word}, since ${claim}${isExpected ? '' : ` — WRONG: ${outputs?.text.trim()}`}`);
   return isExpected;
 }
 
-function argsOf({ folder, flags = {} }: Case): readonly string[] {
+function buildFlags({ folder, flags = {} }: Case): readonly string[] {
   return Object.entries(flags).flatMap(([name, value]) => [
     `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
     name === 'mapping' ? path.join(folder, String(value)) : String(value),
   ]);
 }
 
-async function each(
+async function checkEachFile(
   all: readonly Case[],
   context: ScenarioContext,
-): Promise<ReadonlyMap<Case, Said>> {
-  const said = new Map<Case, Said>();
-  await sideBySide(all, availableParallelism(), async (one) => {
-    said.set(one, await alone(one, context));
+): Promise<ReadonlyMap<Case, CheckOutput>> {
+  const outputs = new Map<Case, CheckOutput>();
+  await runConcurrently(all, availableParallelism(), async (one) => {
+    outputs.set(one, await checkFile(one, context));
   });
-  return said;
+  return outputs;
 }
 
 /** Checks one file in its own process, and reads the text output. */
-async function alone(one: Case, { id }: ScenarioContext): Promise<Said> {
+async function checkFile(one: Case, { id }: ScenarioContext): Promise<CheckOutput> {
   const file = path.join(one.folder, one.file);
-  const { code, stdout, stderr } = await gong(['check', file, ...argsOf(one)], { id });
+  const { code, stdout, stderr } = await gong(['check', file, ...buildFlags(one)], { id });
   const valid = code === 0 ? true : code === 1 ? false : code === 64 ? null : 'unknown';
   // The file name is removed so that it cannot match an expected pattern.
   return { valid, text: (stdout + stderr).replaceAll(file, '') };
 }
 
 /** Checks all files with the same flags in one process. */
-async function together(
+async function checkInBatches(
   all: readonly Case[],
   { id }: ScenarioContext,
-): Promise<ReadonlyMap<Case, Said>> {
-  const said = new Map<Case, Said>();
-  const groups = Map.groupBy(all, (one) => argsOf(one).join('\0'));
+): Promise<ReadonlyMap<Case, CheckOutput>> {
+  const outputs = new Map<Case, CheckOutput>();
+  const groups = Map.groupBy(all, (one) => buildFlags(one).join('\0'));
   await Promise.all(
     Array.from(groups.values(), async (some) => {
       const files = some.map(({ folder, file }) => path.join(folder, file));
       const [first] = some;
-      const flags = first === undefined ? [] : argsOf(first);
+      const flags = first === undefined ? [] : buildFlags(first);
       const { stdout, stderr } = await gong(['check', '--json', ...files, ...flags], { id });
       const lines = stdout.trimEnd().split('\n');
       must(stdout !== '' && lines.length === files.length, `a file has no verdict\n${stderr}`);
       for (const [i, one] of some.entries()) {
         const line = lines[i] ?? '';
         const { valid, remarks = [], failures = [] }: CheckLine = JSON.parse(line);
-        const sentences = failures.map(({ sentence }) => sentence);
+        const explanations = failures.map(({ sentence }) => sentence);
         // The reason for rejecting a file is printed only on standard error.
-        const text = valid === null ? stderr : [...remarks, ...sentences].join('\n');
-        said.set(one, { valid, text });
+        const text = valid === null ? stderr : [...remarks, ...explanations].join('\n');
+        outputs.set(one, { valid, text });
       }
     }),
   );
-  return said;
+  return outputs;
 }

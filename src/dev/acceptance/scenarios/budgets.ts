@@ -5,9 +5,9 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout } from 'node:timers/promises';
 import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
 import { CASES, isPresent } from '../../testing/needs.ts';
-import { DOOR, gong, start, temporary } from '../gong.ts';
+import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
 import { largeCases } from '../large-cases.ts';
-import { runsOf } from '../run-case.ts';
+import { prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const BUDGET = ['--budget', '2s,256MiB'];
@@ -44,10 +44,12 @@ export const budgets: Scenario = {
   promise: 'a check of any size stops when its budget ends, and on Ctrl-C',
   nightlyOnly: 'it measures time; brought-histories checks the same inputs',
   async run(context) {
-    const { id, isShort, say } = context;
-    await using directory = await temporary();
-    const hasShared = await isPresent('cases', say);
-    const commands = runsOf(largeCases(), directory.path, hasShared).map(({ args }) => args);
+    const { id, isShort, log } = context;
+    await using directory = await createTempDirectory();
+    const hasShared = await isPresent('cases', log);
+    const commands = prepareCaseRuns(largeCases(), directory.path, hasShared).map(
+      ({ args }) => args,
+    );
     if (hasShared) {
       commands.push(['check', path.join(CASES, '../recorded/hard-alternating-reads.jsonl.gz')]);
     }
@@ -60,7 +62,7 @@ export const budgets: Scenario = {
     for (const args of commands) {
       const name = path.basename(args[1] ?? '');
       const { code, seconds, stderr } = await gong([...args, ...BUDGET], { id });
-      say(`${name}: exit ${code} after ${seconds.toFixed(1)} s`);
+      log(`${name}: exit ${code} after ${seconds.toFixed(1)} s`);
       must(EXITS.includes(code), `exit ${code}\n${stderr}`);
       if (isShort) continue;
       must(seconds <= SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
@@ -72,11 +74,11 @@ export const budgets: Scenario = {
 /** Interrupts the same check later each time, until it completes or has run for 20 s. */
 async function interruptOften(
   args: readonly string[],
-  { id, say }: ScenarioContext,
+  { id, log }: ScenarioContext,
 ): Promise<void> {
   const delays: number[] = [];
   for (let afterMs = 700; afterMs < 20_000; afterMs *= 1.3) {
-    const { child, ended } = start([DOOR, ...args], { id });
+    const { child, ended } = startProcess([GONG_PROGRAM, ...args], { id });
     if ((await Promise.race([ended, setTimeout(afterMs)])) !== undefined) break;
     const signalled = performance.now();
     child.kill('SIGINT');
@@ -86,6 +88,6 @@ async function interruptOften(
   }
   if (delays.length === 0) return;
   const worst = Math.max(...delays);
-  say(`  Ctrl-C at ${delays.length} points: it ended within ${worst.toFixed(2)} s`);
+  log(`  Ctrl-C at ${delays.length} points: it ended within ${worst.toFixed(2)} s`);
   must(worst <= INTERRUPTED_SECONDS_MAX, `Ctrl-C took more than ${INTERRUPTED_SECONDS_MAX} s`);
 }

@@ -1,13 +1,13 @@
 import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { ROOT, start, temporary } from '../gong.ts';
+import { ROOT, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const checkerAlone: Scenario = {
   name: 'checker-alone',
   promise: 'a copy of checker/ type-checks, passes its tests, and runs the example of its README',
-  async run({ id, isShort, say }) {
-    await using directory = await temporary();
+  async run({ id, isShort, log }) {
+    await using directory = await createTempDirectory();
     const home = path.join(directory.path, 'checker');
     await cp(path.join(ROOT, 'checker'), home, { recursive: true });
     // The copy needs only the compiler and the test runner; the library has no dependencies.
@@ -16,27 +16,27 @@ export const checkerAlone: Scenario = {
       const bin = path.join(ROOT, 'node_modules/.bin', command);
       const program = command === 'node' ? process.execPath : bin;
       const env = isShort ? {} : { GONG_RUNS: 'all' };
-      const ended = await start(args, { id, command: program, cwd: home, env }).ended;
+      const ended = await startProcess(args, { id, command: program, cwd: home, env }).ended;
       must(ended.code === 0, `${command} ${args.join(' ')}: ${ended.stdout} ${ended.stderr}`);
       return ended.stdout;
     };
     await run('tsc', ['--noEmit', '--project', '.']);
-    say('type-checks');
+    log('type-checks');
 
     const example = await readmeExample(path.join(home, 'README.md'));
     must(example.split('\n').length <= 20, 'the example has at most 20 lines');
     await writeFile(path.join(home, 'example.ts'), example);
     await run('tsc', ['--noEmit', '--project', '.']);
-    const said = await run('node', ['example.ts']);
-    must(said.includes('false'), `the example printed ${said}`);
-    say(`the README's example printed: ${said.trimEnd()}`);
+    const output = await run('node', ['example.ts']);
+    must(output.includes('false'), `the example printed ${output}`);
+    log(`the README's example printed: ${output.trimEnd()}`);
 
     // `npm test` has run these tests, so the short form only loads them to check their imports.
     const chosen = isShort ? ['--testNamePattern', 'README'] : [];
     const tested = await run('vitest', ['run', '--no-isolate', '--test-timeout=600000', ...chosen]);
     const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(COLOUR, ''))?.[1];
     must(count !== undefined && Number(count) > 0, `no test ran: ${tested}`);
-    say(`${count} tests passed`);
+    log(`${count} tests passed`);
   },
 };
 

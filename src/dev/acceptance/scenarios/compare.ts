@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
-import { gong, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 /** The batch delay of the second variant adds 50 ms to every write. */
@@ -10,7 +10,7 @@ const SLOWER = ['--set', 'raft.batchDelay=0ms', '--set', 'raft.batchDelay=50ms']
 
 const SLOWED = path.join(import.meta.dirname, '../testdata/slowed-raft.ts');
 /** The extra CPU share of the second variant, and the expected result. Each case runs twice. */
-const LIVE = [
+const CPU_CASES = [
   { share: '0', answer: 'no difference', exit: 0 },
   { share: '0.1', answer: 'worse', exit: 4 },
 ] as const;
@@ -21,17 +21,17 @@ export const compare: Scenario = {
     'gong compare reports the slower of two settings as worse and stores the runs; it finds ' +
     'no difference between equal variants, and finds 10 % more CPU',
   async run(context) {
-    const { isShort, id, say } = context;
-    await using results = await temporary();
+    const { isShort, id, log } = context;
+    await using results = await createTempDirectory();
     const runs = ['--nodes', '3', '--duration', '3s', '--rate', '100/s', '--metric', 'p50(write)'];
     // The short form runs one pair, which can never show a difference.
     const maxTime = isShort ? '1s' : '15m';
     const args = ['compare', ...SLOWER, ...runs, '--max-time', maxTime, '--json'];
     const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], { id });
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
     must(code === (isShort ? 2 : 4), `ended with ${code}\n${stderr}`);
     const found = JSON.parse(stdout) as ComparisonDocument;
-    say(`${found.sentence}; ${found.primary.pairs} pairs`);
+    log(`${found.sentence}; ${found.primary.pairs} pairs`);
     must(found.primary.answer === (isShort ? 'cannot tell' : 'worse'), found.sentence);
     for (const { name, runs: count, violated } of found.variants) {
       must(count === found.primary.pairs && violated === 0, `${name}: ${violated} of ${count}`);
@@ -50,13 +50,16 @@ export const compare: Scenario = {
       JSON.stringify(primary) === JSON.stringify(found.primary),
       `comparing the stored runs again gives ${JSON.stringify(primary)}`,
     );
-    if (!isShort) await answersLive(context, results.path);
+    if (!isShort) await compareSmallDifferences(context, results.path);
   },
 };
 
 /** Compares variants with small differences. The machine must be quiet. */
-async function answersLive({ id, say }: ScenarioContext, results: string): Promise<void> {
-  for (const { share, answer, exit } of [...LIVE, ...LIVE]) {
+async function compareSmallDifferences(
+  { id, log }: ScenarioContext,
+  results: string,
+): Promise<void> {
+  for (const { share, answer, exit } of [...CPU_CASES, ...CPU_CASES]) {
     const load = ['--workload', 'rw-register', '--nodes', '3', '--metric', 'cpu'];
     const variants = ['one: slowed.by=0', `other: slowed.by=${share}`];
     const args = variants.flatMap((variant) => ['--variant', variant]);
@@ -66,7 +69,7 @@ async function answersLive({ id, say }: ScenarioContext, results: string): Promi
     );
     must(code !== null && stdout !== '', stderr);
     const { sentence, primary } = JSON.parse(stdout) as ComparisonDocument;
-    say(
+    log(
       `${Number(share) * 100} % more CPU: ${sentence}; ${primary.pairs} pairs in ${seconds.toFixed(0)} s`,
     );
     must(primary.answer === answer && code === exit, `exit ${code}, ${sentence}`);

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { measure } from '../../benchmarks/checker/measure.ts';
+import { measureProcess } from '../../benchmarks/checker/measure.ts';
 import { CORPUS, isPresent } from '../../testing/needs.ts';
-import { DOOR, gong } from '../gong.ts';
-import { marked } from '../processes.ts';
+import { GONG_PROGRAM, gong } from '../gong.ts';
+import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-interface Indexed {
+interface CorpusEntry {
   readonly file: string;
   readonly format: string;
   readonly model: string;
@@ -21,30 +21,35 @@ export const corpus: Scenario = {
   name: 'corpus',
   promise: 'every JSONL history of the corpus gets its known verdict, with verified evidence',
   nightlyOnly: 'the corpus tests check the same verdicts and counterexamples',
-  async run({ id, say }) {
-    if (!(await isPresent('corpus', say))) return;
-    const index: readonly Indexed[] = JSON.parse(
+  async run({ id, log }) {
+    if (!(await isPresent('corpus', log))) return;
+    const index: readonly CorpusEntry[] = JSON.parse(
       readFileSync(path.join(CORPUS, 'index.json'), 'utf8'),
     );
     const histories = index
       .filter(({ format }) => format === 'jsonl')
       .map((one) => ({ ...one, file: path.join(CORPUS, one.file) }));
-    await allAtOnce(histories, id, say);
+    await checkWithInferredModels(histories, id, log);
     const byModel = Map.groupBy(histories, ({ model, valid }) => `${model} ${String(valid)}`);
-    for (const some of byModel.values()) await oneModel(some, id, say);
+    for (const some of byModel.values()) await checkWithModel(some, id, log);
   },
 };
 
 /** Checks all histories in one process, which must infer the model of each. */
-async function allAtOnce(
-  histories: readonly Indexed[],
+async function checkWithInferredModels(
+  histories: readonly CorpusEntry[],
   id: string,
   say: (line: string) => void,
 ): Promise<void> {
   const files = histories.map(({ file }) => file);
-  const args = [DOOR, 'check', ...files, '--json', '--verify'];
-  const run = await measure(process.execPath, args, 2 * SECONDS_MAX * 1000, marked(id));
-  const verdicts = linesOf(run.stdout);
+  const args = [GONG_PROGRAM, 'check', ...files, '--json', '--verify'];
+  const run = await measureProcess(
+    process.execPath,
+    args,
+    2 * SECONDS_MAX * 1000,
+    createTaggedEnv(id),
+  );
+  const verdicts = parseVerdictLines(run.stdout);
   must(verdicts.length === files.length, 'a file has no verdict');
   for (const [i, { file, valid }] of histories.entries()) {
     must(verdicts[i]?.file === file, `line ${i + 1} is of ${verdicts[i]?.file}`);
@@ -59,8 +64,8 @@ async function allAtOnce(
   );
 }
 
-async function oneModel(
-  histories: readonly Indexed[],
+async function checkWithModel(
+  histories: readonly CorpusEntry[],
   id: string,
   say: (line: string) => void,
 ): Promise<void> {
@@ -69,7 +74,7 @@ async function oneModel(
   const { model, valid } = first;
   const files = histories.map(({ file }) => file);
   const ended = await gong(['check', ...files, '--model', model, '--json'], { id });
-  const verdicts = linesOf(ended.stdout);
+  const verdicts = parseVerdictLines(ended.stdout);
   for (const verdict of verdicts) {
     must(verdict.valid === valid, `${verdict.file}: ${verdict.valid}, expected ${valid}`);
     must(verdict.witnessesVerified === verdict.keys.valid, `${verdict.file}: not verified`);
@@ -83,7 +88,7 @@ async function oneModel(
   say(`${model}, ${valid ? 'valid' : 'invalid'}: ${files.length} of ${files.length}`);
 }
 
-interface Line {
+interface VerdictLine {
   readonly file: string;
   readonly valid: boolean | 'unknown' | null;
   readonly witnessesVerified: number;
@@ -94,7 +99,7 @@ interface Line {
   }[];
 }
 
-function linesOf(stdout: string): readonly Line[] {
+function parseVerdictLines(stdout: string): readonly VerdictLine[] {
   const lines = stdout.trimEnd().split('\n');
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }

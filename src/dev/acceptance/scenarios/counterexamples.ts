@@ -4,10 +4,10 @@ import path from 'node:path';
 import { MODELS, pair, type HistoryEvent, type Json } from '../../../../checker/index.ts';
 import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
 import { CORPUS, isPresent } from '../../testing/needs.ts';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-interface Member {
+interface CounterexampleOperation {
   readonly id: number;
   readonly f: string;
   readonly key: string | null;
@@ -26,7 +26,7 @@ interface Verdict {
     readonly key: string | null;
     readonly counterexample: {
       readonly isMinimal: boolean;
-      readonly operations: readonly Member[];
+      readonly operations: readonly CounterexampleOperation[];
     } | null;
   }[];
 }
@@ -35,11 +35,11 @@ interface Case {
   readonly file: string;
   readonly model: string;
   /** The largest allowed counterexample, including operations that the checker adds. */
-  readonly most: number;
+  readonly operationsMax: number;
 }
 
 /** A history that was derived from a counterexample, and its expected verdict. */
-interface Derived {
+interface DerivedHistory {
   readonly file: string;
   readonly valid: boolean | 'unknown';
   readonly events: number;
@@ -52,16 +52,19 @@ interface Derived {
 const EVENTS_FOR_SEARCH = 26;
 const AT_ONCE = 200;
 /** The largest allowed counterexample for one stale read of a register. */
-const STALE_READ_MOST = 12;
+const STALE_READ_OPERATIONS_MAX = 12;
 
 export const counterexamples: Scenario = {
   name: 'counterexamples',
   promise:
     'every counterexample is not linearizable, and becomes linearizable if any one operation is weakened',
-  async run({ id, isShort, say }) {
-    await using directory = await temporary();
-    const known = (await isPresent('corpus', say)) ? corpusCases() : [];
-    const cases = [...known, ...(await generated(directory.path, isShort ? SHAPES.length : 500))];
+  async run({ id, isShort, log }) {
+    await using directory = await createTempDirectory();
+    const known = (await isPresent('corpus', log)) ? corpusCases() : [];
+    const cases = [
+      ...known,
+      ...(await generateCases(directory.path, isShort ? SHAPES.length : 500)),
+    ];
     let operations = 0;
     let largest = 0;
     let checked = 0;
@@ -71,7 +74,7 @@ export const counterexamples: Scenario = {
         ['--model', model],
         id,
       );
-      const derived: Derived[] = [];
+      const derived: DerivedHistory[] = [];
       for (const [i, verdict] of verdicts.entries()) {
         must(verdict.valid === false, `${verdict.file}: ${verdict.valid}`);
         const events = await readEvents(verdict.file);
@@ -80,12 +83,14 @@ export const counterexamples: Scenario = {
           must(counterexample !== null, `${name}: no counterexample`);
           must(counterexample.isMinimal, `${name}: not minimal`);
           const size = counterexample.operations.length;
-          must(size <= (some[i]?.most ?? 0), `${name}: ${size} operations`);
+          must(size <= (some[i]?.operationsMax ?? 0), `${name}: ${size} operations`);
           operations += size;
           largest = Math.max(largest, size);
           checked++;
           const stem = path.join(directory.path, `derived-${checked}`);
-          derived.push(...(await derive(events, counterexample.operations, model, stem)));
+          derived.push(
+            ...(await writeDerivedHistories(events, counterexample.operations, model, stem)),
+          );
         }
       }
       // The counterexample for a lost queue element has all earlier dequeues: too many for the WGL
@@ -98,16 +103,16 @@ export const counterexamples: Scenario = {
           must(valid === expected, `${file} is ${valid}, expected ${expected}`);
         }
       }
-      say(`${model}: ${verdicts.length} histories, ${derived.length} derived ones as expected`);
+      log(`${model}: ${verdicts.length} histories, ${derived.length} derived ones as expected`);
     }
     must(checked > 0, 'there are counterexamples');
-    say(
+    log(
       `${checked} counterexamples of ${(operations / checked).toFixed(1)} operations, at most ${largest}`,
     );
   },
 };
 
-function engineFor({ events }: Derived): 'wgl' | 'auto' {
+function engineFor({ events }: DerivedHistory): 'wgl' | 'auto' {
   return events <= EVENTS_FOR_SEARCH ? 'wgl' : 'auto';
 }
 
@@ -137,25 +142,29 @@ async function readEvents(file: string): Promise<readonly HistoryEvent[]> {
  * Writes the counterexample as a history, and one variant for each completed operation, in which
  * that operation is weakened.
  */
-async function derive(
+async function writeDerivedHistories(
   events: readonly HistoryEvent[],
-  members: readonly Member[],
+  members: readonly CounterexampleOperation[],
   modelName: string,
   stem: string,
-): Promise<readonly Derived[]> {
+): Promise<readonly DerivedHistory[]> {
   const model = MODELS.get(modelName);
   must(model !== undefined, `there is a model ${modelName}`);
   const byId = new Map(members.map((member) => [member.id, member]));
   const own = members.filter(({ isOwn }) => isOwn).flatMap(ownEvents);
   // Events are ordered by their original index. Those that the checker added come first.
-  const chosen = [...own, ...eventsOf(events, byId)]
+  const chosen = [...own, ...selectEvents(events, byId)]
     .toSorted((a, b) => a.index - b.index)
     .map((event, index) => ({ ...event, index }));
   const paired = pair(chosen);
   must(paired.ok, `${stem}: no history`);
   const strong = paired.history.operations.filter(({ outcome }) => outcome === 'ok');
-  const written: Derived[] = [];
-  const write = async (suffix: string, some: readonly HistoryEvent[], valid: Derived['valid']) => {
+  const written: DerivedHistory[] = [];
+  const write = async (
+    suffix: string,
+    some: readonly HistoryEvent[],
+    valid: DerivedHistory['valid'],
+  ) => {
     const file = `${stem}-${suffix}.jsonl`;
     const lines = some.map((event, index) => `${JSON.stringify({ ...event, index })}\n`);
     await writeFile(file, lines.join(''));
@@ -176,11 +185,11 @@ async function derive(
 /**
  * Selects the events of the counterexample's operations. Weakened operations have no completion.
  */
-function eventsOf(
+function selectEvents(
   events: readonly HistoryEvent[],
-  byId: ReadonlyMap<number, Member>,
+  byId: ReadonlyMap<number, CounterexampleOperation>,
 ): readonly HistoryEvent[] {
-  const underWay = new Map<number | 'nemesis', Member | undefined>();
+  const underWay = new Map<number | 'nemesis', CounterexampleOperation | undefined>();
   return events
     .filter((event) => {
       if (event.process === 'nemesis') return false;
@@ -210,7 +219,7 @@ function withProcess(event: HistoryEvent, at: number, all: readonly HistoryEvent
 
 /** Returns the events of an operation that the checker added before the start of the history. */
 function ownEvents(
-  { id, f, key, input, output, returnIndex }: Member,
+  { id, f, key, input, output, returnIndex }: CounterexampleOperation,
   at: number,
 ): readonly HistoryEvent[] {
   const common = { time: 0, process: 1_000_000_000 + at, f, ...(key === null ? {} : { key }) };
@@ -225,45 +234,57 @@ function corpusCases(): readonly Case[] {
     JSON.parse(readFileSync(path.join(CORPUS, 'index.json'), 'utf8'));
   return index
     .filter(({ format, valid }) => format === 'jsonl' && !valid)
-    .map(({ file, model }) => ({ file: path.join(CORPUS, file), model, most: Infinity }));
+    .map(({ file, model }) => ({ file: path.join(CORPUS, file), model, operationsMax: Infinity }));
 }
 
 const SHAPES: readonly {
   readonly model: string;
-  readonly most: number;
+  readonly operationsMax: number;
   readonly options: Partial<HistoryOptions> & Pick<HistoryOptions, 'object'>;
 }[] = [
-  { model: 'register', most: STALE_READ_MOST, options: { object: 'register' } },
-  { model: 'register', most: STALE_READ_MOST, options: { object: 'register', values: 5 } },
-  { model: 'register', most: STALE_READ_MOST, options: { object: 'register', crashRate: 0.03 } },
-  { model: 'cas-register', most: STALE_READ_MOST, options: { object: 'register', casShare: 0.3 } },
+  { model: 'register', operationsMax: STALE_READ_OPERATIONS_MAX, options: { object: 'register' } },
+  {
+    model: 'register',
+    operationsMax: STALE_READ_OPERATIONS_MAX,
+    options: { object: 'register', values: 5 },
+  },
+  {
+    model: 'register',
+    operationsMax: STALE_READ_OPERATIONS_MAX,
+    options: { object: 'register', crashRate: 0.03 },
+  },
   {
     model: 'cas-register',
-    most: STALE_READ_MOST,
+    operationsMax: STALE_READ_OPERATIONS_MAX,
+    options: { object: 'register', casShare: 0.3 },
+  },
+  {
+    model: 'cas-register',
+    operationsMax: STALE_READ_OPERATIONS_MAX,
     options: { object: 'register', casShare: 0.3, values: 5 },
   },
   {
     model: 'cas-register',
-    most: Infinity,
+    operationsMax: Infinity,
     options: { object: 'register', casShare: 0.3, values: 5, isCasObserved: true, crashRate: 0.01 },
   },
-  { model: 'queue', most: Infinity, options: { object: 'queue' } },
-  { model: 'set', most: Infinity, options: { object: 'set', readShare: 0.05 } },
-  { model: 'mutex', most: Infinity, options: { object: 'lock' } },
+  { model: 'queue', operationsMax: Infinity, options: { object: 'queue' } },
+  { model: 'set', operationsMax: Infinity, options: { object: 'set', readShare: 0.05 } },
+  { model: 'mutex', operationsMax: Infinity, options: { object: 'lock' } },
 ];
 
-async function generated(directory: string, count: number): Promise<readonly Case[]> {
+async function generateCases(directory: string, count: number): Promise<readonly Case[]> {
   const cases: Case[] = [];
   for (let seed = 0; seed < count; seed++) {
     const shape = SHAPES[seed % SHAPES.length];
     must(shape !== undefined, 'a shape');
-    const { model, most, options } = shape;
+    const { model, operationsMax, options } = shape;
     const operations = [100, 300, 1000][seed % 3] ?? 100;
     const file = path.join(directory, `generated-${seed}.jsonl`);
     const clients = 3 + (seed % 8);
     const text = generateHistory({ ...options, seed, operations, clients, violationAt: 0.4 });
     await writeFile(file, [...text].join(''));
-    cases.push({ file, model, most });
+    cases.push({ file, model, operationsMax });
   }
   return cases;
 }

@@ -1,9 +1,9 @@
 import { TARGETS } from '../../../targets/index.ts';
-import { programOf } from '../../../targets/install/catalog.ts';
+import { findInCatalog } from '../../../targets/install/catalog.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { countAnomaly, describeAnomaly } from '../../../report/text/anomalies.ts';
 import { formatProgram } from '../../../results/program.ts';
-import { type Ended, gatesIn, gong, temporary } from '../gong.ts';
+import { type ProcessResult, formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const RUNS_DEFAULT = 5;
@@ -17,30 +17,30 @@ export const defaultRuns: Scenario = {
   promise:
     'gong run --target X without other flags exits 0, or 1 for a documented weakness, five times ' +
     'of five for every system that Gong can start',
-  async run({ isShort, id, say }) {
+  async run({ isShort, id, log }) {
     const targets = selectTargets(process.env['GONG_TARGETS'] ?? '');
     if (isShort) {
       for (const target of targets) {
         const { code, stderr } = await gong(['run', '--target', target, '--dry-run'], { id });
         must(code === 0, `the plan for ${target} ended with ${code}\n${stderr}`);
       }
-      return say(`${targets.join(', ')}: planned, not run`);
+      return log(`${targets.join(', ')}: planned, not run`);
     }
     const runs = Number(process.env['GONG_RUNS'] ?? RUNS_DEFAULT);
     must(Number.isInteger(runs) && runs > 0, 'GONG_RUNS must be a positive integer');
     const failures: string[] = [];
     for (const target of targets) {
-      if (programOf(target) !== undefined) {
+      if (findInCatalog(target) !== undefined) {
         const fetched = await gong(['target', 'fetch', target], { id });
         must(fetched.code === 0, fetched.stderr);
       }
       for (let run = 1; run <= runs; run++) {
-        await using results = await temporary();
+        await using results = await createTempDirectory();
         // These flags change only the output of a run.
         const args = ['run', '--target', target, '--json', '--results-dir', results.path];
         const ended = await gong(args, { id });
         const { summary, failure } = assess(ended);
-        say(
+        log(
           `${target}, run ${run}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s, ${summary}`,
         );
         if (failure !== undefined) failures.push(`${target}, run ${run}: ${failure}`);
@@ -60,7 +60,7 @@ function selectTargets(list: string): readonly string[] {
   return names;
 }
 
-function assess({ code, stdout, stderr }: Ended): { summary: string; failure?: string } {
+function assess({ code, stdout, stderr }: ProcessResult): { summary: string; failure?: string } {
   if (stdout === '') return { summary: 'no result', failure: stderr };
   const { target, program, verdict, anomalies }: RunJson = JSON.parse(stdout);
   const summary = `${formatProgram({ target: target ?? '', program })}, ${verdict?.completed} operations`;
@@ -71,6 +71,11 @@ function assess({ code, stdout, stderr }: Ended): { summary: string; failure?: s
     return { summary: `${summary}, ${found.map(countAnomaly).join(', ')}` };
   return {
     summary,
-    failure: [`exit ${code}`, ...found.map(describeAnomaly), gatesIn(stdout), stderr].join('\n'),
+    failure: [
+      `exit ${code}`,
+      ...found.map(describeAnomaly),
+      formatGateFailures(stdout),
+      stderr,
+    ].join('\n'),
   };
 }

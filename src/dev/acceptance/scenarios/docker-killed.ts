@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
-import { runIdOf } from '../../../clusters/docker/labels.ts';
-import { leftOf } from '../../../clusters/docker/testing/left-of.ts';
+import { createRunId } from '../../../clusters/docker/labels.ts';
+import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { DOOR, start, temporary } from '../gong.ts';
-import { until } from '../processes.ts';
+import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
+import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const GONE_MS_MAX = 30_000;
@@ -19,28 +19,28 @@ export const dockerKilled: Scenario = {
   promise:
     'kill -9 of gong leaves no container, network or volume after 30 s and disturbs no other ' +
     'run; Ctrl-C leaves none on exit',
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('docker', say))) return;
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('docker', log))) return;
     const engine = await connectEngine();
-    await using results = await temporary();
+    await using results = await createTempDirectory();
     const [killed, other] = await Promise.all([
-      busyRun(engine, id, path.join(results.path, 'killed')),
-      busyRun(engine, id, path.join(results.path, 'other')),
+      startBusyRun(engine, id, path.join(results.path, 'killed')),
+      startBusyRun(engine, id, path.join(results.path, 'other')),
     ]);
     killed.child.kill('SIGKILL');
     const began = performance.now();
     const limitMs = isShort ? GONE_MS_MAX_SHORT : GONE_MS_MAX;
-    await until('the engine to have nothing left of a killed run', limitMs, async () => {
-      return (await leftOf(engine, killed.runId)).length === 0;
+    await waitUntil('the engine to have nothing left of a killed run', limitMs, async () => {
+      return (await listRunResources(engine, killed.runId)).length === 0;
     });
     await killed.ended;
-    say(`kill -9: nothing left after ${((performance.now() - began) / 1000).toFixed(1)} s`);
+    log(`kill -9: nothing left after ${((performance.now() - began) / 1000).toFixed(1)} s`);
 
-    must(other.child.exitCode === null, `the other run ended too:\n${other.said()}`);
+    must(other.child.exitCode === null, `the other run ended too:\n${other.stderrSoFar()}`);
     other.child.kill('SIGINT');
     const { code, stderr } = await other.ended;
     must(code === 130, `exit ${code} after SIGINT\n${stderr}`);
-    const left = await leftOf(engine, other.runId);
+    const left = await listRunResources(engine, other.runId);
     must(left.length === 0, `after Ctrl-C the engine still has ${left.join(', ')}`);
     const [directory = ''] = readdirSync(path.join(results.path, 'other/run'));
     const verdict = path.join(results.path, 'other/run', directory, 'verdict.json');
@@ -48,22 +48,22 @@ export const dockerKilled: Scenario = {
       JSON.parse(readFileSync(verdict, 'utf8')).valid === true,
       'the interrupted run is not linearizable',
     );
-    say('Ctrl-C: healed, stopped, saved and judged, exit 130, nothing left');
+    log('Ctrl-C: healed, stopped, saved and judged, exit 130, nothing left');
   },
 };
 
 /** Starts a run in containers, and waits until its clients have been served for a while. */
-async function busyRun(engine: Engine, id: string, results: string) {
+async function startBusyRun(engine: Engine, id: string, results: string) {
   const args = ['--cluster', 'docker', '--nodes', '3', '--seed', SEED, '--duration', '10m'];
   args.push('--nemesis', 'partition,pause', '--results-dir', results);
-  const run = start([DOOR, 'run', ...args], { id });
-  await until('clients to run', 180_000, () => {
-    must(run.child.exitCode === null, `gong ended by itself:\n${run.said()}`);
-    return (run.said().match(/ok\/s/g) ?? []).length >= 2;
+  const run = startProcess([GONG_PROGRAM, 'run', ...args], { id });
+  await waitUntil('clients to run', 180_000, () => {
+    must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
+    return (run.stderrSoFar().match(/ok\/s/g) ?? []).length >= 2;
   });
-  const runId = runIdOf(SEED, run.child.pid);
+  const runId = createRunId(SEED, run.child.pid);
   must(
-    (await leftOf(engine, runId)).length > 6,
+    (await listRunResources(engine, runId)).length > 6,
     'the running cluster has too few Docker resources',
   );
   return { ...run, runId };

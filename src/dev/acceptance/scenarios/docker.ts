@@ -1,11 +1,11 @@
 import { connectEngine } from '../../../clusters/docker/engine.ts';
-import { runIdOf } from '../../../clusters/docker/labels.ts';
-import { leftOf } from '../../../clusters/docker/testing/left-of.ts';
+import { createRunId } from '../../../clusters/docker/labels.ts';
+import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { parseClusterLog } from '../../../results/cluster-log.ts';
 import { runPaths } from '../../../results/paths.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { DOOR, gatesIn, start, temporary } from '../gong.ts';
+import { GONG_PROGRAM, formatGateFailures, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
@@ -18,10 +18,10 @@ export const docker: Scenario = {
     'every kind of fault takes effect on five nodes in containers, for five seeds, and no ' +
     'Docker resource is left; at best the nodes start in 10 s and a partition in 100 ms',
   isQuiet: true,
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('docker', say))) return;
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('docker', log))) return;
     const engine = await connectEngine();
-    await using results = await temporary();
+    await using results = await createTempDirectory();
     const [ups, cuts]: [number[], number[]] = [[], []];
     for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
       const nodes = isShort ? '3' : '5';
@@ -29,10 +29,10 @@ export const docker: Scenario = {
       args.push('--json', '--results-dir', results.path, '--nemesis', KINDS.join(','));
       args.push(...(isShort ? ['--duration', '40s', '--nemesis-interval', '4s'] : []));
       args.push(...(isShort ? [] : ['--duration', '150s']));
-      const run = start([DOOR, ...args], { id });
+      const run = startProcess([GONG_PROGRAM, ...args], { id });
       const { code, stdout, stderr } = await run.ended;
-      must(code === 0, `seed ${seed}: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
-      const left = await leftOf(engine, runIdOf(String(seed), run.child.pid));
+      must(code === 0, `seed ${seed}: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+      const left = await listRunResources(engine, createRunId(String(seed), run.child.pid));
       must(left.length === 0, `the engine still has ${left.join(', ')}`);
 
       const events = parseClusterLog(runPaths(JSON.parse(stdout).directory).cluster);
@@ -49,7 +49,7 @@ export const docker: Scenario = {
       );
       ups.push(upNs);
       cuts.push(...cutNs);
-      say(
+      log(
         `seed ${seed}: up after ${formatDuration(upNs)}, ${faults.length} faults, ` +
           `cuts within ${cutNs.map(formatDuration).join(', ')}; nothing left`,
       );

@@ -4,8 +4,8 @@ import type { NodeId } from '../../../contracts/names.ts';
 
 import { defined } from '../../../lib/assert.ts';
 import { makeRaftTarget, type RaftTarget } from '../../../targets/raft/index.ts';
-import { temporary } from '../gong.ts';
-import { until } from '../processes.ts';
+import { createTempDirectory } from '../gong.ts';
+import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { Nodes } from '../../nodes.ts';
 
@@ -22,21 +22,21 @@ export const durability: Scenario = {
   promise:
     'kill -9 of every node loses no acknowledged write; on a volatile disk, writes are lost ' +
     'only without fsync',
-  async run({ isShort, say }) {
+  async run({ isShort, log }) {
     const rounds = isShort ? 3 : 200;
     const volatileRounds = isShort ? 2 : 20;
     for (const nodes of [1, 3]) {
-      const { lost, acknowledged } = await killRounds({ nodes, rounds });
+      const { lost, acknowledged } = await runKillRounds({ nodes, rounds });
       must(lost.length === 0, `${nodes} nodes lost ${lost.length}: ${lost.slice(0, 5).join(', ')}`);
-      say(`${nodes} node(s), ${rounds} rounds of kill -9: ${acknowledged} acknowledged, 0 lost`);
+      log(`${nodes} node(s), ${rounds} rounds of kill -9: ${acknowledged} acknowledged, 0 lost`);
     }
     for (const nodes of [1, 3]) {
-      const kept = await killRounds({ nodes, rounds: volatileRounds, entry: VOLATILE });
+      const kept = await runKillRounds({ nodes, rounds: volatileRounds, entry: VOLATILE });
       must(kept.lost.length === 0, `volatile disk with fsync lost ${kept.lost.join(', ')}`);
       const options = { nodes, rounds: volatileRounds, entry: VOLATILE, fsync: 'never' };
-      const forgot = await killRounds(options);
+      const forgot = await runKillRounds(options);
       must(forgot.lost.length > 0, 'raft.fsync=never on a volatile disk lost nothing');
-      say(
+      log(
         `${nodes} node(s), volatile disk, ${volatileRounds} rounds: with fsync ` +
           `${kept.acknowledged} acknowledged, 0 lost; raft.fsync=never lost ` +
           `${forgot.lost.length} of ${forgot.acknowledged}`,
@@ -45,13 +45,13 @@ export const durability: Scenario = {
   },
 };
 
-async function killRounds(options: {
+async function runKillRounds(options: {
   readonly nodes: number;
   readonly rounds: number;
   readonly entry?: string;
   readonly fsync?: string;
 }): Promise<{ readonly acknowledged: number; readonly lost: readonly string[] }> {
-  await using place = await temporary();
+  await using place = await createTempDirectory();
   const target = makeRaftTarget(options.entry);
   const settings = { ...SETTINGS, 'raft.fsync': options.fsync ?? 'always' };
   const directory = place.path;
@@ -62,12 +62,12 @@ async function killRounds(options: {
   for (let round = 1; round <= options.rounds; round++) {
     await nodes.leader();
     const fresh = [...acknowledged.keys()].slice(-WRITES_PER_ROUND);
-    lost.push(...(await missing(cluster, target, fresh, acknowledged)));
+    lost.push(...(await findLostKeys(cluster, target, fresh, acknowledged)));
     await writeAndKill(cluster, target, round, acknowledged);
     for (const node of cluster.nodes) await cluster.processes.start(node);
   }
   await nodes.leader();
-  lost.push(...(await missing(cluster, target, [...acknowledged.keys()], acknowledged)));
+  lost.push(...(await findLostKeys(cluster, target, [...acknowledged.keys()], acknowledged)));
   return { acknowledged: acknowledged.size, lost: [...new Set(lost)] };
 }
 
@@ -107,7 +107,7 @@ async function writeAndKill(
 }
 
 /** Returns the keys that do not have their acknowledged value. */
-async function missing(
+async function findLostKeys(
   cluster: LocalCluster,
   target: RaftTarget,
   keys: readonly string[],
@@ -122,7 +122,7 @@ async function missing(
   const gone: string[] = [];
   for (const key of keys) {
     let value: unknown;
-    await until(`an answer for ${key}`, 60_000, async () => {
+    await waitUntil(`an answer for ${key}`, 60_000, async () => {
       const completion = await client.invoke({ f: 'read', key, value: null }, SECOND);
       if (completion.type === 'ok') ({ value } = completion);
       return completion.type === 'ok';

@@ -4,8 +4,8 @@ import { writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Ended, gong, start, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { type ProcessResult, gong, startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const PLANTED = fileURLToPath(new URL('../planted-error.ts', import.meta.url));
@@ -17,7 +17,7 @@ interface Expected {
   /** The error code, such as `GONG-E061`. */
   readonly name: string;
   /** The error message must match this pattern. */
-  readonly says: RegExp;
+  readonly pattern: RegExp;
 }
 
 export const errors: Scenario = {
@@ -25,10 +25,10 @@ export const errors: Scenario = {
   promise:
     'every error prints a code, a reason and a fix on one screen, has the right exit code, ' +
     'and leaves no process',
-  async run({ isShort, id, say }) {
-    await using place = await temporary();
-    const results = path.join(place.path, 'results');
-    const check = async (name: string, ended: Ended, expected: Expected) => {
+  async run({ isShort, id, log }) {
+    await using directory = await createTempDirectory();
+    const results = path.join(directory.path, 'results');
+    const check = async (name: string, ended: ProcessResult, expected: Expected) => {
       const shown = `${ended.stderr}\n${ended.stdout}`;
       must(
         ended.code === expected.code,
@@ -37,17 +37,20 @@ export const errors: Scenario = {
       must(ended.stderr.includes(expected.name), `${name}: no ${expected.name}\n${shown}`);
       must(/^ {2}why {3}\S/m.test(ended.stderr), `${name}: no why\n${shown}`);
       must(/^ {2}fix {3}\S/m.test(ended.stderr), `${name}: no fix\n${shown}`);
-      must(expected.says.test(ended.stderr), `${name} does not say ${expected.says}\n${shown}`);
+      must(
+        expected.pattern.test(ended.stderr),
+        `${name} does not say ${expected.pattern}\n${shown}`,
+      );
       must(!/^\s+at .+:\d+:\d+/m.test(ended.stderr), `${name} shows a stack\n${shown}`);
-      await nothingLeft(id);
-      say(`${name}: exit ${ended.code}, ${expected.name}`);
+      await assertNoProcessLeft(id);
+      log(`${name}: exit ${ended.code}, ${expected.name}`);
     };
     const run = async (name: string, args: readonly string[], expected: Expected) => {
       const ended = await gong(['run', '--results-dir', results, ...args], { id });
       must(ended.stderr.split('\n').length <= SCREEN_LINES, `${name}: more than a screen`);
       await check(name, ended, expected);
     };
-    const usage = (name: string, says: RegExp): Expected => ({ code: 64, name, says });
+    const usage = (name: string, pattern: RegExp): Expected => ({ code: 64, name, pattern });
     await run('unknown workload', ['--workload', 'shop'], usage('GONG-E063', /shop.*\n.*register/));
     await run('unknown flag', ['--frobnicate'], usage('GONG-E061', /--frobnicate/));
     await run('unknown nemesis', ['--nemesis', 'flood'], usage('GONG-E021', /partition/));
@@ -59,39 +62,47 @@ export const errors: Scenario = {
       ['--duration', '3s', '--nemesis', 'partition,kill'],
       usage('GONG-E022', /--duration \d/),
     );
-    const DOCKER_HOST = `unix://${place.path}/docker.sock`;
+    const DOCKER_HOST = `unix://${directory.path}/docker.sock`;
     const args = ['run', '--cluster', 'docker', '--results-dir', results];
     const without = await gong(args, { id, env: { DOCKER_HOST } });
-    await check('no Docker engine', without, { code: 75, name: 'GONG-E201', says: /docker\.sock/ });
+    await check('no Docker engine', without, {
+      code: 75,
+      name: 'GONG-E201',
+      pattern: /docker\.sock/,
+    });
     must(isShort || without.seconds < 2, `that took ${without.seconds} s`);
     must(!existsSync(results), 'a run that could not start created a results directory');
 
-    const { blocker, port } = await takePort();
+    const { blocker, port } = await occupyPort();
     await run('a port in use', ['--base-port', String(port - 1), '--duration', '5s'], {
       code: 75,
       name: 'GONG-E031',
-      says: new RegExp(`${port}.*\\n.*pid \\d+`),
+      pattern: new RegExp(`${port}.*\\n.*pid \\d+`),
     });
     blocker.close();
     await once(blocker, 'close');
 
-    const file = path.join(place.path, 'file');
+    const file = path.join(directory.path, 'file');
     await writeFile(file, '');
     const unwritable = ['--results-dir', path.join(file, 'results'), '--duration', '5s'];
-    const says = /results/;
-    await run('results that cannot be written', unwritable, { code: 75, name: 'GONG-E041', says });
+    const pattern = /results/;
+    await run('results that cannot be written', unwritable, {
+      code: 75,
+      name: 'GONG-E041',
+      pattern,
+    });
 
-    await histories(place.path, async (name, history, expected) => {
+    await checkBadHistories(directory.path, async (name, history, expected) => {
       await check(name, await gong(['check', history], { id }), expected);
     });
     // The tests of the harness plant an error in every stage.
     for (const stage of isShort ? ['run', 'report'] : STAGES) {
       const args = [PLANTED, stage, 'run', '--duration', '4s', '--nodes', '3'];
-      const ended = await start([...args, '--results-dir', results], { id }).ended;
+      const ended = await startProcess([...args, '--results-dir', results], { id }).ended;
       await check(`an error in stage ${stage}`, ended, {
         code: 70,
         name: 'GONG-E070',
-        says: new RegExp(`planted in ${stage}`),
+        pattern: new RegExp(`planted in ${stage}`),
       });
       const latest = path.join(results, 'latest');
       must(existsSync(path.join(latest, 'history.jsonl')), `${stage}: no history was kept`);
@@ -102,7 +113,7 @@ export const errors: Scenario = {
 };
 
 /** Occupies a port, which the scenario then assigns to a cluster. */
-async function takePort(): Promise<{ readonly blocker: net.Server; readonly port: number }> {
+async function occupyPort(): Promise<{ readonly blocker: net.Server; readonly port: number }> {
   for (let port = 7101; ; port += 100) {
     const blocker = net.createServer().listen(port, '127.0.0.1');
     const isTaken = await once(blocker, 'listening').then(
@@ -114,7 +125,7 @@ async function takePort(): Promise<{ readonly blocker: net.Server; readonly port
 }
 
 /** Checks histories that are damaged or empty. */
-async function histories(
+async function checkBadHistories(
   directory: string,
   judge: (name: string, file: string, expected: Expected) => Promise<void>,
 ): Promise<void> {
@@ -135,15 +146,19 @@ async function histories(
     return file;
   };
   const broken = await write('broken.jsonl', lines.with(6, '{"index":6,'));
-  await judge('a broken line 7', broken, { code: 64, name: 'GONG-E102', says: /broken\.jsonl:7/ });
+  await judge('a broken line 7', broken, {
+    code: 64,
+    name: 'GONG-E102',
+    pattern: /broken\.jsonl:7/,
+  });
   const orphan = await write('orphan.jsonl', [event(0, 'ok')]);
   await judge('an ok without an invoke', orphan, {
     code: 64,
     name: 'GONG-E103',
-    says: /orphan\.jsonl:1/,
+    pattern: /orphan\.jsonl:1/,
   });
   const empty = await write('empty.jsonl', []);
-  await judge('an empty history', empty, { code: 5, name: 'GONG-E107', says: /empty\.jsonl/ });
+  await judge('an empty history', empty, { code: 5, name: 'GONG-E107', pattern: /empty\.jsonl/ });
   const long = await write('long.jsonl', [...lines.slice(0, 2), `"${'x'.repeat(10_000_000)}"`]);
-  await judge('a line of 10 MB', long, { code: 64, name: 'GONG-E102', says: /long\.jsonl:3/ });
+  await judge('a line of 10 MB', long, { code: 64, name: 'GONG-E102', pattern: /long\.jsonl:3/ });
 }

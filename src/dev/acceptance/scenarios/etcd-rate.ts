@@ -6,10 +6,10 @@ import { measureLoad } from '../../benchmarks/raft/load.ts';
 import type { Invocation } from '../../../contracts/client.ts';
 import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { callOf } from '../../../raft/client/calls.ts';
-import { requestOf } from '../../../targets/etcd/requests.ts';
+import { toStoreCall } from '../../../raft/client/calls.ts';
+import { toGatewayRequest } from '../../../targets/etcd/requests.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { gatesIn, gong, temporary } from '../gong.ts';
+import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { startEtcdSystem } from '../../benchmarks/raft/system.ts';
@@ -28,22 +28,25 @@ export const etcdRate: Scenario = {
     "with one etcd node and no faults, Gong records at least 80 % of autocannon's throughput " +
     'with the same connections and bodies',
   nightlyOnly: 'it measures speed, which a shared machine cannot check',
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('etcd', say))) return;
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('etcd', log))) return;
+    await using results = await createTempDirectory();
     const directory = path.join(results.path, 'etcd');
     await using etcd = await startEtcdSystem(directory, 1);
     const url = await etcd.leaderUrl();
     const seconds = isShort ? 2 : 8;
     const leadIn = isShort ? 3 : LEAD_IN_SECONDS;
 
-    const record = async (connections: number): Promise<Recorded> => {
+    const record = async (connections: number): Promise<RecordedRun> => {
       const duration = `${leadIn + seconds}s`;
       const load = ['--concurrency', String(connections), '--duration', duration];
       const args = ['run', '--target', 'etcd', '--endpoints', url, ...load, '--json'];
       const ended = await gong([...args, '--results-dir', results.path], { id });
-      must(ended.code === 0, `ended with ${ended.code}\n${gatesIn(ended.stdout)}\n${ended.stderr}`);
-      return recordedIn(JSON.parse(ended.stdout).directory, { leadIn, seconds });
+      must(
+        ended.code === 0,
+        `ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
+      );
+      return readRecordedRun(JSON.parse(ended.stdout).directory, { leadIn, seconds });
     };
     let sent = 0;
     const send = async (connections: number, invocations: readonly Invocation[]) => {
@@ -51,7 +54,7 @@ export const etcdRate: Scenario = {
       // Fresh keys make each compare-and-set find the same value as in the recorded run.
       const prefix = `sent-${++sent}/`;
       const system = { ...etcd, requestsFor: () => invocations.map(requestFor(prefix)) };
-      const load = { operation: 'linearizable read', connections, isDealt: true } as const;
+      const load = { operation: 'linearizable read', connections, isDivided: true } as const;
       const measured = await measureLoad(system, { ...load, ...times });
       must(measured.failures === 0, `${measured.failures} of autocannon's requests failed`);
       return measured.requestsPerSecond;
@@ -68,7 +71,7 @@ export const etcdRate: Scenario = {
       }
       const ratios = pairs.map(({ ours, theirs }) => ours / theirs);
       const of = (numbers: readonly number[]): string => median(numbers).toFixed(0);
-      say(
+      log(
         `${connections} connections: ${of(pairs.map(({ ours }) => ours))}/s recorded, autocannon ` +
           `${of(pairs.map(({ theirs }) => theirs))}/s; ratio ${median(ratios).toFixed(2)} ` +
           `(${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`,
@@ -78,7 +81,7 @@ export const etcdRate: Scenario = {
   },
 };
 
-interface Recorded {
+interface RecordedRun {
   /** The rate of completed operations after the lead-in. */
   readonly perSecond: number;
   /** All invocations, in their order. */
@@ -91,10 +94,10 @@ interface Line extends Invocation {
 }
 
 /** Reads the throughput and the invocations of a run. Times are in seconds. */
-async function recordedIn(
+async function readRecordedRun(
   directory: string,
   { leadIn, seconds }: { readonly leadIn: number; readonly seconds: number },
-): Promise<Recorded> {
+): Promise<RecordedRun> {
   const history = await readFile(path.join(directory, 'history.jsonl'), 'utf8');
   const events = history
     .trimEnd()
@@ -111,10 +114,10 @@ async function recordedIn(
 function requestFor(prefix: string): (invocation: Invocation) => HttpRequest {
   return ({ f, key = '', value }) => {
     const call = defined(
-      callOf(register.model, { f, key: `${prefix}${key}`, value }),
+      toStoreCall(register.model, { f, key: `${prefix}${key}`, value }),
       'it was sent',
     );
-    const request = requestOf(register.model, call, { isSerializable: false });
+    const request = toGatewayRequest(register.model, call, { isSerializable: false });
     const { path: where, body } = defined(request, 'it was sent');
     return { method: 'POST', path: where, body: JSON.stringify(body()) };
   };

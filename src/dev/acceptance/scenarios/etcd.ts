@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isPresent } from '../../testing/needs.ts';
-import { type Ended, gatesIn, gong, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { type ProcessResult, formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
-import { staleReadsAtTheCut } from './stale-read.ts';
+import { checkMinorityStaleRead } from './stale-read.ts';
 
 /** The time limit for a whole command that finds a stale read. */
 const FOUND_SECONDS_MAX = 60;
@@ -17,49 +17,49 @@ export const etcd: Scenario = {
     'of five',
   // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('docker', say))) return;
-    await using results = await temporary();
-    const run = async (...args: readonly string[]): Promise<Ended> => {
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('docker', log))) return;
+    await using results = await createTempDirectory();
+    const run = async (...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];
       const ended = await gong(['run', ...common, ...args, '--json'], { id });
-      await nothingLeft(id);
+      await assertNoProcessLeft(id);
       return ended;
     };
 
-    const keepsItsPromise = async (name: string, ...args: readonly string[]): Promise<void> => {
+    const checkLinearizable = async (name: string, ...args: readonly string[]): Promise<void> => {
       const faults = ['--nemesis', 'partition,kill', '--duration', isShort ? '15s' : '60s'];
       const { code, stdout, stderr } = await run(...faults, ...args);
-      must(code === 0, `${name} ended with ${code}\n${gatesIn(stdout)}\n${stderr}`);
+      must(code === 0, `${name} ended with ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
       const { verdict, faults: seen } = JSON.parse(stdout);
-      say(
+      log(
         `${name}: ${verdict.completed} operations, ${seen.length} faults, ` +
           `${verdict.keys.valid} keys linearizable`,
       );
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
-      await keepsItsPromise(`seed ${seed}`, '--seed', String(seed));
+      await checkLinearizable(`seed ${seed}`, '--seed', String(seed));
     }
-    if (!isShort) await keepsItsPromise('watchers', '--workload', 'watch');
+    if (!isShort) await checkLinearizable('watchers', '--workload', 'watch');
 
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
       const cut = ['--nemesis', 'partition:leader-minority', '--duration', isShort ? '12s' : '30s'];
       const ended = await run('--read-mode', 'serializable', ...cut);
-      for (const line of staleReadsAtTheCut(ended, isShort)) say(line);
+      for (const line of checkMinorityStaleRead(ended, isShort)) log(line);
       must(isShort || ended.seconds < FOUND_SECONDS_MAX, `only after ${ended.seconds} s`);
-      await mustTell(ended);
+      await checkRunLog(ended);
     }
   },
 };
 
 /** Checks that the text output names the stale read, the fault and the serving node. */
-async function mustTell({ stdout }: Ended): Promise<void> {
+async function checkRunLog({ stdout }: ProcessResult): Promise<void> {
   const { verdict, directory } = JSON.parse(stdout);
-  const { sentence, read } = verdict.stale.worst;
-  const told = await readFile(path.join(directory, 'run.log'), 'utf8');
-  const fault = /partition:leader-minority of [^;]*;.*?\b(n\d)\b/.exec(told);
+  const { sentence: explanation, read } = verdict.stale.worst;
+  const runLog = await readFile(path.join(directory, 'run.log'), 'utf8');
+  const fault = /partition:leader-minority of [^;]*;.*?\b(n\d)\b/.exec(runLog);
   must(
-    told.includes(sentence) && fault?.[1] === read.servedBy,
-    `the log does not describe the stale read:\n${told}`,
+    runLog.includes(explanation) && fault?.[1] === read.servedBy,
+    `the log does not describe the stale read:\n${runLog}`,
   );
 }

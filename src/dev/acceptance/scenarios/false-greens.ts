@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { CASES, isPresent } from '../../testing/needs.ts';
-import { DOOR, start, temporary } from '../gong.ts';
+import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const SCRIPTS = path.join(CASES, '../measuring');
@@ -65,31 +65,33 @@ export const falseGreens: Scenario = {
   name: 'false-greens',
   promise:
     'nightly, compare, sweep, merge and bench give the right result for stores with known flaws',
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('cases', say))) return;
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('cases', log))) return;
     const names = readdirSync(SCRIPTS).flatMap(
       (file) => /^(?!lib\.)(.*)\.sh$/.exec(file)?.[1] ?? [],
     );
-    await using folder = await temporary();
+    await using folder = await createTempDirectory();
     // Some scripts request a nightly run of an hour; the shim shortens it.
-    const shim = `#!/bin/bash\nexec '${process.execPath}' '${DOOR}' "\${@/#1h/45s}"\n`;
+    const shim = `#!/bin/bash\nexec '${process.execPath}' '${GONG_PROGRAM}' "\${@/#1h/45s}"\n`;
     writeFileSync(path.join(folder.path, 'gong'), shim, { mode: 0o755 });
     const env = { PATH: `${folder.path}${path.delimiter}${process.env['PATH']}` };
     const failures: string[] = [];
     for (const [name, expected] of Object.entries(EXPECTED)) {
       if (isShort) break;
       const options = { id, command: 'bash', cwd: folder.path, env };
-      const { stdout, stderr, seconds } = await start([path.join(SCRIPTS, `${name}.sh`)], options)
-        .ended;
+      const { stdout, stderr, seconds } = await startProcess(
+        [path.join(SCRIPTS, `${name}.sh`)],
+        options,
+      ).ended;
       const problems = findProblems(expected, stdout, stderr);
-      say(`${name}: ${problems.join('; ') || 'right'} (${seconds.toFixed(0)} s)`);
+      log(`${name}: ${problems.join('; ') || 'right'} (${seconds.toFixed(0)} s)`);
       if (problems.length > 0) failures.push(`${name}:\n${stdout}${stderr}`);
     }
     must(failures.length === 0, failures.join('\n'));
     const unknown = names.filter((name) => !(name in EXPECTED));
     must(unknown.length === 0, `no result is expected of ${unknown.join(', ')}`);
     if (isShort)
-      say(`${names.length} scripts have an expected result; only the long form runs them`);
+      log(`${names.length} scripts have an expected result; only the long form runs them`);
   },
 };
 

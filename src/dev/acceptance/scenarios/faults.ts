@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, temporary, UNHURRIED } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const KINDS = ['partition', 'kill', 'pause', 'slow', 'reset'];
 const TOLERANCE_NS = 100_000_000;
 
 /** The fields of `cluster.jsonl` that this scenario reads. */
-interface Line {
+interface ClusterLogLine {
   readonly time: number;
   readonly type: string;
   readonly stage?: string;
@@ -23,8 +23,8 @@ interface Line {
   readonly healedNs: number;
 }
 
-interface Seen {
-  readonly faults: readonly Line[];
+interface InjectedFaults {
+  readonly faults: readonly ClusterLogLine[];
   /** The time at which the clients started. */
   readonly beganNs: number;
 }
@@ -34,46 +34,46 @@ export const faults: Scenario = {
   promise:
     'every kind of fault takes effect, for ten seeds, and a replayed schedule repeats the ' +
     'faults within 100 ms',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const base = ['run', '--nodes', '5', '--json', '--results-dir', results.path];
-    base.push(...(isShort ? ['--duration', '24s', ...UNHURRIED] : ['--duration', '60s']));
+    base.push(...(isShort ? ['--duration', '24s', ...LOW_RATE_FLAGS] : ['--duration', '60s']));
     const run = async (name: string, args: readonly string[]): Promise<string> => {
       const ended = await gong([...base, ...args], { id });
       must(ended.code === 0, `${name} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
-      await nothingLeft(id);
+      await assertNoProcessLeft(id);
       return JSON.parse(ended.stdout).directory;
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       const interval = isShort ? ['--nemesis-interval', '4s'] : [];
       const nemesis = ['--nemesis', KINDS.join(','), ...interval];
       const directory = await run(`seed ${seed}`, [...nemesis, '--seed', String(seed)]);
-      const first = await readSeen(directory);
+      const first = await readInjectedFaults(directory);
       const missing = KINDS.filter((kind) => !first.faults.some((one) => one.kind === kind));
       must(missing.length === 0, `seed ${seed} did not inject ${missing.join(', ')}`);
       const shapes = first.faults.map(({ kind, shape }) => `${kind}:${shape}`);
-      say(`seed ${seed}: ${shapes.join(', ')}`);
+      log(`seed ${seed}: ${shapes.join(', ')}`);
 
       const again = ['--schedule', directory, '--seed', String(seed + 1000)];
-      const second = await readSeen(await run(`seed ${seed} again`, again));
-      const { begunNs, feltNs } = differences(first, second);
-      must(isShort || begunNs <= TOLERANCE_NS, `${begunNs} ns off`);
+      const second = await readInjectedFaults(await run(`seed ${seed} again`, again));
+      const { startNs, effectNs } = compareFaultTimes(first, second);
+      must(isShort || startNs <= TOLERANCE_NS, `${startNs} ns off`);
       // The delay until a process dies or a link is cut depends on the machine, so it is only
       // reported.
-      say(
-        `  again on the same nodes: injections and heals begin at most ${ms(begunNs)} off, and ` +
-          `their effects ${ms(feltNs)}`,
+      log(
+        `  again on the same nodes: injections and heals begin at most ${ms(startNs)} off, and ` +
+          `their effects ${ms(effectNs)}`,
       );
     }
   },
 };
 
-async function readSeen(directory: string): Promise<Seen> {
+async function readInjectedFaults(directory: string): Promise<InjectedFaults> {
   const text = await readFile(path.join(directory, 'cluster.jsonl'), 'utf8');
   const lines = text
     .split('\n')
     .filter(Boolean)
-    .map((line): Line => JSON.parse(line));
+    .map((line): ClusterLogLine => JSON.parse(line));
   const faultLines = lines.filter(
     ({ type, outcome }) => type === 'fault' && outcome === 'injected',
   );
@@ -86,19 +86,25 @@ async function readSeen(directory: string): Promise<Seen> {
 }
 
 /** Returns the largest differences in time between two runs, and throws if their victims differ. */
-function differences(first: Seen, second: Seen): { begunNs: number; feltNs: number } {
-  const named = ({ faults: all }: Seen): string =>
+function compareFaultTimes(
+  first: InjectedFaults,
+  second: InjectedFaults,
+): { startNs: number; effectNs: number } {
+  const named = ({ faults: all }: InjectedFaults): string =>
     JSON.stringify(all.map(({ kind, shape, victims }) => [kind, shape, victims]));
   must(named(first) === named(second), `${named(first)}\nbut again\n${named(second)}`);
-  const worst = (times: (fault: Line, beganNs: number) => readonly number[]): number => {
+  const worst = (times: (fault: ClusterLogLine, beganNs: number) => readonly number[]): number => {
     const [one, other] = [first, second].map((seen) =>
       seen.faults.flatMap((fault) => times(fault, seen.beganNs)),
     );
     return Math.max(...(one ?? []).map((ns, i) => Math.abs(ns - (other?.[i] ?? Infinity))));
   };
   return {
-    begunNs: worst(({ atNs, durationNs }) => [atNs, atNs + durationNs]),
-    feltNs: worst(({ startedNs, healedNs }, beganNs) => [startedNs - beganNs, healedNs - beganNs]),
+    startNs: worst(({ atNs, durationNs }) => [atNs, atNs + durationNs]),
+    effectNs: worst(({ startedNs, healedNs }, beganNs) => [
+      startedNs - beganNs,
+      healedNs - beganNs,
+    ]),
   };
 }
 

@@ -1,20 +1,20 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Ended, gong, start, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { type ProcessResult, gong, startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
 const PLANTED = fileURLToPath(new URL('../planted-nemesis.ts', import.meta.url));
 const RUN = 'run --duration 8s --json';
 
-interface Provocation {
+interface GateCase {
   /** Matches the only gate that may fail. A gate may exist once for each function. */
   readonly gate: RegExp;
   readonly args: string;
   /** The defect that is planted in the nemesis, if any. */
-  readonly deceit?: string;
+  readonly nemesisDefect?: string;
   /** An explicit fault schedule, if any. */
   readonly faults?: readonly object[];
   /** Whether the short form runs the case. The tests of the harness cover all gates. */
@@ -44,7 +44,7 @@ const QUICK_RAFT = `${RAFT} --set raft.electionTimeout=300..500ms --set raft.hea
  * A way to make each gate fail. Only `reads-of-others` is left to a test of the harness: a store
  * that hides other clients' writes gets a violation, which takes precedence over a gate.
  */
-const PROVOCATIONS: readonly Provocation[] = [
+const GATE_CASES: readonly GateCase[] = [
   { gate: /^enough-cas$/, args: `${OWN_STORE} no-cas`, isShort: true },
   { gate: /^applied-cas$/, args: `${OWN_STORE} refuses-cas` },
   {
@@ -54,18 +54,18 @@ const PROVOCATIONS: readonly Provocation[] = [
   },
   {
     gate: /^fault-1-injected$/,
-    deceit: 'finds-nobody',
+    nemesisDefect: 'finds-nobody',
     args: `${RAFT} --nemesis kill:leader --duration 7s --nemesis-interval 4s`,
   },
   {
     gate: /^fault-1-election$/,
-    deceit: 'hits-a-follower',
+    nemesisDefect: 'hits-a-follower',
     args: `${CALM_RAFT} --nemesis partition:leader --duration 7s --nemesis-interval 4s`,
     isShort: true,
   },
   {
     gate: /^fault-1-cut-off-side$/,
-    deceit: 'does-nothing',
+    nemesisDefect: 'does-nothing',
     args: `${RAFT} --nemesis partition:one`,
     isShort: true,
   },
@@ -80,7 +80,7 @@ const PROVOCATIONS: readonly Provocation[] = [
     ] as const
   ).map(([evidence, word]) => ({
     gate: new RegExp(`^fault-1-${evidence}$`),
-    deceit: 'does-nothing',
+    nemesisDefect: 'does-nothing',
     args: `${RAFT} --nemesis ${word}`,
   })),
   {
@@ -92,10 +92,10 @@ const PROVOCATIONS: readonly Provocation[] = [
       { kind: 'partition', shape: 'one', at: '5s', duration: '2ms', nodes: ['n2'] },
     ],
   },
-  { gate: /^final-reads$/, deceit: 'heals-nothing', args: `${RAFT} --nemesis pause:one` },
+  { gate: /^final-reads$/, nemesisDefect: 'heals-nothing', args: `${RAFT} --nemesis pause:one` },
   {
     gate: /^enough-(read|write|cas)-fault$/,
-    deceit: 'stops-everybody',
+    nemesisDefect: 'stops-everybody',
     // Operations in flight when the nodes stop or resume may succeed, but far fewer than the gate
     // requires.
     args: `${QUICK_RAFT} --concurrency 4 --duration 20s`,
@@ -103,13 +103,13 @@ const PROVOCATIONS: readonly Provocation[] = [
   },
   {
     gate: /^enough-(read|write|cas)-recovery$/,
-    deceit: 'stops-everybody-afterwards',
+    nemesisDefect: 'stops-everybody-afterwards',
     args: `${QUICK_RAFT} --duration 12s`,
     faults: [PAUSE_ONE],
   },
   {
     gate: /^enough-(read|write|cas)-steady$/,
-    deceit: 'stops-everybody-later',
+    nemesisDefect: 'stops-everybody-later',
     args: `${QUICK_RAFT} --duration 14s`,
     faults: [{ ...PAUSE_ONE, at: '10ms' }],
   },
@@ -118,34 +118,34 @@ const PROVOCATIONS: readonly Provocation[] = [
 export const gates: Scenario = {
   name: 'gates',
   promise: 'for every gate, a run that fails only that gate exits 5 and prints a remedy',
-  async run({ isShort, id, say }) {
-    await using place = await temporary();
-    const results = ['--results-dir', path.join(place.path, 'results')];
+  async run({ isShort, id, log }) {
+    await using directory = await createTempDirectory();
+    const results = ['--results-dir', path.join(directory.path, 'results')];
     const calm = await gong([...RUN.split(' '), ...RAFT.split(' '), ...results], { id });
     must(calm.code === 0, `without faults: ${calm.code}\n${calm.stderr}`);
     const { faults } = JSON.parse(calm.stdout);
     must(faults.length === 0, 'a run without --nemesis has faults');
-    say('without faults: exit 0, no election required');
+    log('without faults: exit 0, no election required');
     const broken: string[] = [];
-    for (const one of PROVOCATIONS) {
+    for (const one of GATE_CASES) {
       if (isShort && one.isShort !== true) continue;
       const args = [...RUN.split(' '), ...one.args.split(' ').filter(Boolean), ...results];
       if (one.faults !== undefined) {
-        const file = path.join(place.path, 'schedule.json');
+        const file = path.join(directory.path, 'schedule.json');
         await writeFile(file, JSON.stringify({ schema: 1, faults: one.faults }));
         args.push('--schedule', file);
       }
       const ended =
-        one.deceit === undefined
+        one.nemesisDefect === undefined
           ? await gong(args, { id })
-          : await start([PLANTED, one.deceit, ...args], { id }).ended;
-      await nothingLeft(id);
+          : await startProcess([PLANTED, one.nemesisDefect, ...args], { id }).ended;
+      await assertNoProcessLeft(id);
       try {
-        say(failsByItAlone(one, ended));
+        log(checkOnlyGateFails(one, ended));
       } catch (error) {
         // The remaining cases still run, because repeating the scenario takes minutes.
         broken.push(errorMessage(error));
-        say(`FAILED: ${broken.at(-1)?.split('\n')[0]}`);
+        log(`FAILED: ${broken.at(-1)?.split('\n')[0]}`);
       }
     }
     must(broken.length === 0, broken.join('\n'));
@@ -153,14 +153,17 @@ export const gates: Scenario = {
 };
 
 /** Checks that only the expected gate failed, and returns its message. */
-function failsByItAlone({ gate, args, deceit = 'no defect' }: Provocation, ended: Ended): string {
-  const about = `${gate.source} with ${args} (${deceit})`;
+function checkOnlyGateFails(
+  { gate, args, nemesisDefect = 'no defect' }: GateCase,
+  ended: ProcessResult,
+): string {
+  const about = `${gate.source} with ${args} (${nemesisDefect})`;
   must(ended.code === 5, `${about} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
   const { gateFailures } = JSON.parse(ended.stdout);
   const names: string[] = gateFailures.map((failure: { gate: string }) => failure.gate);
   const others = names.filter((name) => !gate.test(name));
   must(names.length > 0 && others.length === 0, `${about}: ${JSON.stringify(gateFailures)}`);
-  const [{ sentence }] = gateFailures;
-  must(/^expected .+: .+/.test(sentence), `${about} prints no remedy: ${sentence}`);
-  return `${names.join(', ')}: ${sentence}`;
+  const [{ sentence: message }] = gateFailures;
+  must(/^expected .+: .+/.test(message), `${about} prints no remedy: ${message}`);
+  return `${names.join(', ')}: ${message}`;
 }

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { DOOR, gong, oldNode, start, temporary } from '../gong.ts';
-import { nothingLeft, processesOf, until } from '../processes.ts';
+import { GONG_PROGRAM, gong, findOldNode, startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const GONE_SECONDS_MAX = 5;
@@ -15,78 +15,89 @@ export const harnessKilled: Scenario = {
     'and its history can be checked; Ctrl-C saves the run',
   async run(context) {
     // The tests of the local cluster cover this case, too.
-    if (!context.isShort) await killed(context, 'a plain kill -9', () => undefined);
-    await killed(context, 'kill -9 with a stopped node', (id) => {
-      const [node] = processesOf(id).filter(({ command }) => command.includes('raft/node/main.ts'));
+    if (!context.isShort) await checkKill(context, 'a plain kill -9', () => undefined);
+    await checkKill(context, 'kill -9 with a stopped node', (id) => {
+      const [node] = listTaggedProcesses(id).filter(({ command }) =>
+        command.includes('raft/node/main.ts'),
+      );
       must(node !== undefined, 'no node runs');
       process.kill(node.pid, 'SIGSTOP');
     });
-    const old = oldNode();
+    const old = findOldNode();
     if (old === undefined)
-      context.say('no older Node is installed: the switch to the pinned runtime is not tested');
-    else await killed(context, `kill -9 of gong.mjs under ${old}`, () => undefined, old);
-    await interrupted(context);
+      context.log('no older Node is installed: the switch to the pinned runtime is not tested');
+    else await checkKill(context, `kill -9 of gong.mjs under ${old}`, () => undefined, old);
+    await checkInterruption(context);
   },
 };
 
 async function runUntilBusy(id: string, results: string, command = process.execPath) {
-  const run = start(
-    [DOOR, 'run', '--duration', '60s', '--nemesis', 'partition,kill:one', '--results-dir', results],
+  const run = startProcess(
+    [
+      GONG_PROGRAM,
+      'run',
+      '--duration',
+      '60s',
+      '--nemesis',
+      'partition,kill:one',
+      '--results-dir',
+      results,
+    ],
     { id, command },
   );
-  await until('clients to run', 120_000, () => {
-    must(run.child.exitCode === null, `gong ended by itself:\n${run.said()}`);
-    if ((run.said().match(/ok\/s/g) ?? []).length < 2) return false;
-    const completed = readFileSync(historyIn(results), 'utf8').match(/"type":"ok"/g) ?? [];
+  await waitUntil('clients to run', 120_000, () => {
+    must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
+    if ((run.stderrSoFar().match(/ok\/s/g) ?? []).length < 2) return false;
+    const completed = readFileSync(findHistory(results), 'utf8').match(/"type":"ok"/g) ?? [];
     return completed.length > OPERATIONS_MIN;
   });
   return run;
 }
 
-function historyIn(results: string): string {
+function findHistory(results: string): string {
   const [runDirectory = ''] = readdirSync(path.join(results, 'run'));
   return path.join(results, 'run', runDirectory, 'history.jsonl');
 }
 
-async function killed(
-  { id, isShort, say }: ScenarioContext,
+async function checkKill(
+  { id, isShort, log }: ScenarioContext,
   name: string,
   prepare: (id: string) => void,
   command?: string,
 ): Promise<void> {
-  await using results = await temporary();
+  await using results = await createTempDirectory();
   const run = await runUntilBusy(id, results.path, command);
   prepare(id);
-  const before = processesOf(id).length;
+  const before = listTaggedProcesses(id).length;
   // The processes are Gong, its supervisor and five nodes; a fault may have killed one node.
   must(before >= 6, `only ${before} processes run`);
   run.child.kill('SIGKILL');
   const began = performance.now();
-  await nothingLeft(id);
+  await assertNoProcessLeft(id);
   const seconds = (performance.now() - began) / 1000;
   must(isShort || seconds <= GONE_SECONDS_MAX, `they were gone after ${seconds} s`);
   await run.ended;
-  const checked = await gong(['check', historyIn(results.path), '--json'], { id });
+  const checked = await gong(['check', findHistory(results.path), '--json'], { id });
   must(checked.code === 0, `check of the partial history: exit ${checked.code}\n${checked.stderr}`);
   const { completed } = JSON.parse(checked.stdout);
   must(completed > OPERATIONS_MIN, `only ${completed} operations were kept`);
-  say(
+  log(
     `${name}: ${before} processes gone in ${seconds.toFixed(2)} s, ${completed} operations judged`,
   );
 }
 
-async function interrupted({ id, say }: ScenarioContext): Promise<void> {
-  await using results = await temporary();
+async function checkInterruption({ id, log }: ScenarioContext): Promise<void> {
+  await using results = await createTempDirectory();
   const run = await runUntilBusy(id, results.path);
   run.child.kill('SIGINT');
   const ended = await run.ended;
   must(ended.code === 130, `exit ${ended.code} after SIGINT\n${ended.stderr}`);
-  await nothingLeft(id);
+  await assertNoProcessLeft(id);
   const [runDirectory = ''] = readdirSync(path.join(results.path, 'run'));
   const verdict = path.join(results.path, 'run', runDirectory, 'verdict.json');
   must(
     JSON.parse(readFileSync(verdict, 'utf8')).valid === true,
     'the interrupted run is not linearizable',
   );
-  say('SIGINT: healed, stopped, saved and judged, exit 130');
+  log('SIGINT: healed, stopped, saved and judged, exit 130');
 }

@@ -1,13 +1,13 @@
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { measure, median, writeHistory } from '../../benchmarks/checker/measure.ts';
+import { measureProcess, median, writeHistory } from '../../benchmarks/checker/measure.ts';
 import { readCheckLine } from '../../testing/check-line-schema.ts';
 import { CORPUS, isPresent } from '../../testing/needs.ts';
-import { DOOR, gong, start, temporary } from '../gong.ts';
-import { marked } from '../processes.ts';
+import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
+import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-interface Indexed {
+interface CorpusEntry {
   readonly file: string;
   readonly format: string;
   readonly model: string;
@@ -17,7 +17,7 @@ interface Indexed {
 }
 
 /** A history of the corpus, in its original or a converted format. */
-interface Recorded extends Pick<Indexed, 'file' | 'format' | 'model' | 'valid'> {
+interface CorpusHistory extends Pick<CorpusEntry, 'file' | 'format' | 'model' | 'valid'> {
   /** The name of the history in the corpus. */
   readonly source: string;
   /** The flags that are needed to read the file. */
@@ -39,16 +39,16 @@ export const histories: Scenario = {
     'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
     '1 GB of JSON Lines needs under 4 GiB',
   async run(context) {
-    await asRecorded(context);
-    await thereAndBack(context);
-    await damaged(context);
-    await large(context);
+    await checkOriginals(context);
+    await checkRoundTrips(context);
+    await checkDamagedInputs(context);
+    await checkLargeInputs(context);
   },
 };
 
-async function recorded({ isShort, say }: ScenarioContext): Promise<readonly Recorded[]> {
-  if (!(await isPresent('corpus', say))) return [];
-  const all: readonly Indexed[] = JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8'));
+async function listHistories({ isShort, log }: ScenarioContext): Promise<readonly CorpusHistory[]> {
+  if (!(await isPresent('corpus', log))) return [];
+  const all: readonly CorpusEntry[] = JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8'));
   return all
     .filter((_, i) => !isShort || i % EVERY_SHORT === 0)
     .map(({ file, format, model, valid, initial = null, nil }) => ({
@@ -64,7 +64,10 @@ async function recorded({ isShort, say }: ScenarioContext): Promise<readonly Rec
     }));
 }
 
-async function mustKeepVerdicts(all: readonly Recorded[], { id }: ScenarioContext): Promise<void> {
+async function mustKeepVerdicts(
+  all: readonly CorpusHistory[],
+  { id }: ScenarioContext,
+): Promise<void> {
   const groups = Map.groupBy(all, ({ model, reading }) => ['--model', model, ...reading].join(' '));
   for (const [flags, some] of groups) {
     const files = some.map(({ file }) => file);
@@ -83,22 +86,22 @@ async function mustKeepVerdicts(all: readonly Recorded[], { id }: ScenarioContex
   }
 }
 
-async function asRecorded(context: ScenarioContext): Promise<void> {
-  const all = await recorded(context);
+async function checkOriginals(context: ScenarioContext): Promise<void> {
+  const all = await listHistories(context);
   await mustKeepVerdicts(all, context);
   const formats = [...new Set(all.map(({ format }) => format))].join(', ');
-  context.say(`${all.length} histories get their verdicts (${formats})`);
+  context.log(`${all.length} histories get their verdicts (${formats})`);
 }
 
 /** Converts the histories to each format and back, and checks both results. */
-async function thereAndBack(context: ScenarioContext): Promise<void> {
-  await using directory = await temporary();
-  const all = await recorded(context);
+async function checkRoundTrips(context: ScenarioContext): Promise<void> {
+  await using directory = await createTempDirectory();
+  const all = await listHistories(context);
   const ways = await Promise.all(
     FORMATS.map(async (format) => {
-      const there = await converted(all, format, path.join(directory.path, format), context);
+      const there = await convertAll(all, format, path.join(directory.path, format), context);
       const into = path.join(directory.path, `of-${format}`);
-      const back = await converted(there, 'jsonl', into, context);
+      const back = await convertAll(there, 'jsonl', into, context);
       return { format, written: [...there, ...back] };
     }),
   );
@@ -108,7 +111,7 @@ async function thereAndBack(context: ScenarioContext): Promise<void> {
     ways.flatMap(({ written }) => written),
     context,
   );
-  context.say(
+  context.log(
     `${all.length * FORMATS.length} conversions there and as many back keep the verdict; ` +
       `${same} files are the JSON lines again that they came from, byte for byte`,
   );
@@ -117,7 +120,7 @@ async function thereAndBack(context: ScenarioContext): Promise<void> {
 /**
  * Checks that JSON Lines survive a round trip byte for byte, and returns the number of such files.
  */
-function mustKeepBytes(written: readonly Recorded[]): number {
+function mustKeepBytes(written: readonly CorpusHistory[]): number {
   const own = written.filter(
     ({ source, format }) => format === 'jsonl' && source.endsWith('.jsonl'),
   );
@@ -129,13 +132,13 @@ function mustKeepBytes(written: readonly Recorded[]): number {
 }
 
 /** Converts the histories, in one process for each set of reading flags. */
-async function converted(
-  all: readonly Recorded[],
+async function convertAll(
+  all: readonly CorpusHistory[],
   format: string,
   into: string,
   { id }: ScenarioContext,
-): Promise<readonly Recorded[]> {
-  const written: Recorded[] = [];
+): Promise<readonly CorpusHistory[]> {
+  const written: CorpusHistory[] = [];
   for (const [flags, some] of Map.groupBy(all, ({ reading }) => reading.join(' '))) {
     const files = some.map(({ file }) => file);
     const reading = flags === '' ? [] : flags.split(' ');
@@ -144,7 +147,7 @@ async function converted(
     const { code, stdout, stderr } = await gong(args, { id });
     const names = stdout.trimEnd().split('\n');
     must(code === 0 && names.length === files.length, `to ${format}: exit ${code}\n${stderr}`);
-    const advice = adviceIn(stderr);
+    const advice = parseReadingFlags(stderr);
     for (const [i, one] of some.entries()) {
       const file = names[i] ?? '';
       written.push({ ...one, file, format, reading: advice.get(file) ?? [] });
@@ -154,7 +157,7 @@ async function converted(
 }
 
 /** Parses, for each converted file, the flags that `gong convert` recommends for reading it. */
-function adviceIn(stderr: string): ReadonlyMap<string, readonly string[]> {
+function parseReadingFlags(stderr: string): ReadonlyMap<string, readonly string[]> {
   const advice = new Map<string, readonly string[]>();
   for (const [, file = '', flags = ''] of stderr.matchAll(
     /^(.+?): .*? (--(?:initial|nil|independent|values)\b.*)$/gm,
@@ -164,25 +167,25 @@ function adviceIn(stderr: string): ReadonlyMap<string, readonly string[]> {
   return advice;
 }
 
-async function damaged({ isShort, id, say }: ScenarioContext): Promise<void> {
+async function checkDamagedInputs({ isShort, id, log }: ScenarioContext): Promise<void> {
   const inputs = isShort ? 1000 : 200_000;
   const args = ['src/dev/fuzz/histories/main.ts', '--inputs', String(inputs), '--seed', '7'];
-  const run = await start(args, { id }).ended;
+  const run = await startProcess(args, { id }).ended;
   must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
-  for (const line of run.stdout.trimEnd().split('\n')) say(line);
+  for (const line of run.stdout.trimEnd().split('\n')) log(line);
   const slowest = [...run.stdout.matchAll(/slowest (?:took|after) (\d+) ms/g)].map(([, ms]) =>
     Number(ms),
   );
   must(isShort || Math.max(...slowest) < 1000, 'reading one input took more than a second');
 }
 
-async function large({ isShort, id, say }: ScenarioContext): Promise<void> {
-  await using directory = await temporary();
+async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<void> {
+  await using directory = await createTempDirectory();
   const own = path.join(directory.path, 'large.jsonl');
   const edn = path.join(directory.path, 'large.edn');
   writeHistory({ ...REGISTER, operations: isShort ? 20_000 : 400_000 }, own);
-  const converted = await gong(['convert', own, '--output', edn], { id });
-  must(converted.code === 0, converted.stderr);
+  const convertAll = await gong(['convert', own, '--output', edn], { id });
+  must(convertAll.code === 0, convertAll.stderr);
   const paces = { own: [] as number[], edn: [] as number[] };
   for (let round = 0; round < (isShort ? 1 : 5); round++) {
     for (const [name, file] of [['own', own] as const, ['edn', edn] as const]) {
@@ -193,7 +196,7 @@ async function large({ isShort, id, say }: ScenarioContext): Promise<void> {
     }
   }
   const share = median(paces.edn) / median(paces.own);
-  say(
+  log(
     `EDN is read at ${median(paces.edn).toFixed(0)} MB/s, JSON lines at ${median(paces.own).toFixed(0)}: ` +
       `${share.toFixed(2)} of it`,
   );
@@ -202,10 +205,15 @@ async function large({ isShort, id, say }: ScenarioContext): Promise<void> {
   writeHistory({ ...REGISTER, operations: 5_200_000 }, own);
   const { size } = statSync(own);
   must(size > 1e9, `only ${size} bytes`);
-  const run = await measure(process.execPath, [DOOR, 'check', own], 600_000, marked(id));
+  const run = await measureProcess(
+    process.execPath,
+    [GONG_PROGRAM, 'check', own],
+    600_000,
+    createTaggedEnv(id),
+  );
   must(run.code === 0, `exit ${run.code}`);
   must(run.mebibytes < MEBIBYTES_MAX, `${run.mebibytes} MiB`);
-  say(
+  log(
     `${(size / 1e9).toFixed(2)} GB of JSON lines: judged in ${run.seconds.toFixed(0)} s and ` +
       `${run.mebibytes.toFixed(0)} MiB`,
   );

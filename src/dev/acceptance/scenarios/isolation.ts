@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { IsolationLevel, IsolationResult } from '../../../../checker/index.ts';
-import { allEnded } from '../../../lib/all-ended.ts';
+import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { gatesIn, gong, temporary, UNHURRIED } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { formatGateFailures, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const FOUND_SECONDS_MAX = 60;
@@ -17,7 +17,7 @@ const DURATIONS = { short: ['2s', '5s', '15s', '60s', '120s'], long: ['10s', '30
  */
 interface Case {
   readonly flags: string;
-  readonly keeps: IsolationLevel;
+  readonly level: IsolationLevel;
   readonly shows: readonly string[];
   readonly isOnlyLong?: boolean;
   /** Replaces the run durations of the long form. */
@@ -28,26 +28,26 @@ const LOST = 'lost-update';
 const SNAPSHOTS = '--isolation repeatable-read --set mariadb.snapshotIsolation=true';
 const READ_COMMITTED: Case = {
   flags: '--isolation read-committed',
-  keeps: 'read-committed',
+  level: 'read-committed',
   shows: ['read skew', LOST],
 };
-const SERIALIZABLE: Case = { flags: '--isolation serializable', keeps: 'serializable', shows: [] };
+const SERIALIZABLE: Case = { flags: '--isolation serializable', level: 'serializable', shows: [] };
 
 const CASES: Readonly<Record<'postgres' | 'mariadb', readonly Case[]>> = {
   postgres: [
     READ_COMMITTED,
-    { flags: '--isolation repeatable-read', keeps: 'snapshot-isolation', shows: ['write skew'] },
+    { flags: '--isolation repeatable-read', level: 'snapshot-isolation', shows: ['write skew'] },
     SERIALIZABLE,
   ],
   mariadb: [
     { ...READ_COMMITTED, isOnlyLong: true },
-    { flags: '--isolation repeatable-read', keeps: 'read-committed', shows: [LOST] },
-    { flags: SNAPSHOTS, keeps: 'snapshot-isolation', shows: ['write skew'] },
+    { flags: '--isolation repeatable-read', level: 'read-committed', shows: [LOST] },
+    { flags: SNAPSHOTS, level: 'snapshot-isolation', shows: ['write skew'] },
     { ...SERIALIZABLE, isOnlyLong: true },
     // Galera, with one client for each node: transactions that overlap are on different nodes.
     {
       flags: '--isolation repeatable-read --nodes 3 --concurrency 3 --set workload.length=12',
-      keeps: 'read-committed',
+      level: 'read-committed',
       shows: [LOST],
       isOnlyLong: true,
       // The anomaly is rare, and a minute has no room for a second start of the cluster.
@@ -62,39 +62,39 @@ export const isolation: Scenario = {
     'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others; Galera ' +
     'breaks snapshot isolation without faults; raft and etcd stay strictly serializable through ten seeds of faults',
   async run(context) {
-    const { isShort, id, say } = context;
-    await allEnded(
+    const { isShort, id, log } = context;
+    await awaitAllSettled(
       (['postgres', 'mariadb'] as const).map(async (target) => {
-        if (!(await isPresent(target, say))) return;
+        if (!(await isPresent(target, log))) return;
         const cases = CASES[target].filter(({ isOnlyLong = false }) => !(isShort && isOnlyLong));
         for (const one of cases) await showAnomalies(target, one, context);
       }),
     );
     if (!isShort) {
-      const targets = (await isPresent('etcd', say)) ? ['raft', 'etcd'] : ['raft'];
-      await allEnded(targets.map((target) => stayStrict(target, context)));
+      const targets = (await isPresent('etcd', log)) ? ['raft', 'etcd'] : ['raft'];
+      await awaitAllSettled(targets.map((target) => checkStrictSerializable(target, context)));
     }
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
   },
 };
 
 async function showAnomalies(
   target: string,
-  { flags, keeps, shows, durations = DURATIONS.long }: Case,
-  { isShort, id, say }: ScenarioContext,
+  { flags, level, shows, durations = DURATIONS.long }: Case,
+  { isShort, id, log }: ScenarioContext,
 ): Promise<void> {
   const name = `${target} ${flags}`;
   const seen = new Set<string>();
   const beganMs = performance.now();
   let gates = '';
   for (const duration of isShort ? DURATIONS.short : durations) {
-    const run = await mustKeep(keeps, `--target ${name} --duration ${duration}`, id);
+    const run = await runAtLevel(level, `--target ${name} --duration ${duration}`, id);
     for (const { name: kind, knownAs } of run.anomalies) seen.add(kind).add(knownAs ?? kind);
     ({ gates } = run);
     if (!run.isPassed || !shows.every((anomaly) => seen.has(anomaly))) continue;
     const seconds = Math.round((performance.now() - beganMs) / 1000);
     must(isShort || seconds < FOUND_SECONDS_MAX, `${name} took ${seconds} s`);
-    say(`${name}: keeps ${keeps}, shows ${[...seen].join(', ') || 'no anomaly'} (${seconds} s)`);
+    log(`${name}: keeps ${level}, shows ${[...seen].join(', ') || 'no anomaly'} (${seconds} s)`);
     return;
   }
   throw new Error(
@@ -102,30 +102,33 @@ async function showAnomalies(
   );
 }
 
-async function stayStrict(target: string, { id, say }: ScenarioContext): Promise<void> {
+async function checkStrictSerializable(
+  target: string,
+  { id, log }: ScenarioContext,
+): Promise<void> {
   const faults = '--nodes 3 --nemesis partition,kill,pause --duration 20s';
   for (let seed = 1; seed <= 10; seed++) {
-    const flags = `--target ${target} ${faults} --seed ${seed} ${UNHURRIED.join(' ')}`;
-    const { isPassed, gates, completed } = await mustKeep('strict-serializable', flags, id);
+    const flags = `--target ${target} ${faults} --seed ${seed} ${LOW_RATE_FLAGS.join(' ')}`;
+    const { isPassed, gates, completed } = await runAtLevel('strict-serializable', flags, id);
     must(isPassed, `${flags} proved nothing\n${gates}`);
-    say(`${target}, seed ${seed}: ${completed} transactions under faults, strictly serializable`);
+    log(`${target}, seed ${seed}: ${completed} transactions under faults, strictly serializable`);
   }
 }
 
 /**
  * Runs list-append, and throws if the run violates the level. It may be inconclusive (exit 2 or 5).
  */
-async function mustKeep(
+async function runAtLevel(
   level: IsolationLevel,
   flags: string,
   id: string,
 ): Promise<IsolationResult & { readonly isPassed: boolean; readonly gates: string }> {
-  await using results = await temporary();
+  await using results = await createTempDirectory();
   const common = ['run', '--workload', 'list-append', '--json', '--results-dir', results.path];
   const { code, stdout, stderr } = await gong([...common, ...flags.split(' ')], { id });
   const log = await readFile(path.join(results.path, 'latest/run.log'), 'utf8').catch(() => stderr);
   must(code === 0 || code === 2 || code === 5, `${flags} ended with ${code}\n${log}`);
   const result: IsolationResult = JSON.parse(stdout).verdict.transactions;
   must(result.isolation === level, `${flags} was judged at ${result.isolation}, not ${level}`);
-  return { ...result, isPassed: code === 0, gates: gatesIn(stdout) };
+  return { ...result, isPassed: code === 0, gates: formatGateFailures(stdout) };
 }

@@ -2,7 +2,13 @@ import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { once } from 'node:events';
 import path from 'node:path';
 import { runPaths } from '../../../results/paths.ts';
-import { DOOR, ROOT, type Started, start, temporary } from '../gong.ts';
+import {
+  GONG_PROGRAM,
+  ROOT,
+  type StartedProcess,
+  startProcess,
+  createTempDirectory,
+} from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
@@ -15,21 +21,21 @@ export const longRun: Scenario = {
   promise:
     'a 10-minute run at the highest rate needs under 500 MB, loses no event, and has its ' +
     'verdict within 10 s of its end',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
-    const store = start([STORE, '0'], { id });
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
+    const store = startProcess([STORE, '0'], { id });
     try {
       const url = await firstLine(store);
       const args = `run --target ${TARGET} --endpoints ${url} --concurrency 64 --json`;
       const more = ['--duration', isShort ? '10s' : '10m', '--results-dir', results.path];
-      const run = start([DOOR, ...args.split(' '), ...more], { id });
+      const run = startProcess([GONG_PROGRAM, ...args.split(' '), ...more], { id });
       const peakBytes = await peakMemory(run);
       const ended = await run.ended;
       must(ended.code === 0, `ended with ${ended.code}\n${ended.stderr}`);
       const { directory, verdict, statistics } = JSON.parse(ended.stdout);
       const paths = runPaths(directory);
       must(verdict.valid === true, `the verdict is ${verdict.valid}`);
-      say(
+      log(
         `${Math.round(statistics.okPerSecond)} operations a second; ` +
           `the harness held ${(peakBytes / 1e6).toFixed(0)} MB at most`,
       );
@@ -39,14 +45,14 @@ export const longRun: Scenario = {
         (file) => statSync(file).mtimeMs,
       );
       const seconds = ((judgedMs ?? Infinity) - (ranMs ?? 0)) / 1e3;
-      say(`the verdict was there ${seconds.toFixed(1)} s after the last event`);
+      log(`the verdict was there ${seconds.toFixed(1)} s after the last event`);
       must(isShort || seconds <= VERDICT_S_MAX, `the verdict took ${seconds} s`);
 
       const answer = await fetch(`${url}/health`);
       const served = Object.values((await answer.json()) as Readonly<Record<string, number>>);
       const atServer = served.reduce((sum, count) => sum + count, 0);
       const { invoke, ok, info, fail } = await countLines(paths.history);
-      say(
+      log(
         `${atServer} operations at the server; in the history ${ok} ok, ${info} info, ${fail} fail`,
       );
       must(invoke === ok + info + fail, `${invoke} invocations, ${ok + info + fail} completions`);
@@ -59,7 +65,7 @@ export const longRun: Scenario = {
   },
 };
 
-async function firstLine({ child }: Started): Promise<string> {
+async function firstLine({ child }: StartedProcess): Promise<string> {
   let text = '';
   child.stdout?.on('data', (chunk) => (text += String(chunk)));
   while (!text.includes('\n')) await once(child.stdout ?? child, 'data');
@@ -67,7 +73,7 @@ async function firstLine({ child }: Started): Promise<string> {
 }
 
 /** Polls the kernel's record of peak memory until the process exits, and returns it in bytes. */
-async function peakMemory({ child, ended }: Started): Promise<number> {
+async function peakMemory({ child, ended }: StartedProcess): Promise<number> {
   let peak = 0;
   while (child.exitCode === null && child.signalCode === null) {
     try {

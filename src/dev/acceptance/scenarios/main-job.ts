@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { machinePath, ROOT, start, temporary } from '../gong.ts';
+import { systemPath, ROOT, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const FILES =
@@ -11,16 +11,16 @@ const FILES =
 export const mainJob: Scenario = {
   name: 'main-job',
   promise: 'npm ci && npm start passes in under 90 s on a fresh clone; npm ci && npm test passes',
-  async run({ isShort, id, say }) {
-    await using place = await temporary();
-    const clone = isShort ? ROOT : path.join(place.path, 'gong');
-    const env = { PATH: machinePath() };
+  async run({ isShort, id, log }) {
+    await using directory = await createTempDirectory();
+    const clone = isShort ? ROOT : path.join(directory.path, 'gong');
+    const env = { PATH: systemPath() };
     const sh = async (script: string, cwd: string) => {
-      const ended = await start(['-c', script], { id, command: 'bash', cwd, env }).ended;
+      const ended = await startProcess(['-c', script], { id, command: 'bash', cwd, env }).ended;
       must(ended.code === 0, `${script}: exit ${ended.code}\n${ended.stdout}${ended.stderr}`);
       return ended;
     };
-    if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, place.path);
+    if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, directory.path);
     const install = isShort ? '' : 'npm ci --ignore-scripts && ';
     const started = await sh(`node --version && ${install}npm start`, clone);
     must(isShort || started.seconds < 90, `npm start took ${started.seconds} s`);
@@ -29,9 +29,9 @@ export const mainJob: Scenario = {
     for (const file of FILES.split(' '))
       must(existsSync(path.join(latest, file)), `${file} is missing`);
     const [version = '?'] = started.stdout.split('\n');
-    say(`npm start from Node ${version}: ${started.seconds.toFixed(1)} s, every file there`);
+    log(`npm start from Node ${version}: ${started.seconds.toFixed(1)} s, every file there`);
     if (isShort) return;
     const tested = await sh('npm ci --ignore-scripts && npm test', clone);
-    say(`npm test: ${/Tests\s.*/.exec(stripVTControlCharacters(tested.stdout))?.[0] ?? ''}`);
+    log(`npm test: ${/Tests\s.*/.exec(stripVTControlCharacters(tested.stdout))?.[0] ?? ''}`);
   },
 };

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { nemeses } from '../../../../nemesis/index.ts';
-import { simulated } from '../../../sim/search/index.ts';
-import { gatesIn, gong, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { SIMULATED_WORKLOADS } from '../../../sim/search/index.ts';
+import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const NEMESIS = 'partition,kill,membership,transfer';
@@ -35,8 +35,8 @@ export const membership: Scenario = {
   promise:
     'ten seeds of membership changes and leadership transfers, with partitions and kills, are ' +
     'linearizable, and so is every workload',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const base = ['run', '--nodes', '5', '--nemesis', NEMESIS, '--results-dir', results.path];
     base.push(...(isShort ? ['--duration', '20s', '--nemesis-interval', '4s'] : []));
     base.push(...(isShort ? [] : ['--duration', '60s']), '--json');
@@ -45,9 +45,9 @@ export const membership: Scenario = {
       const ended = await gong([...base, ...args], { id });
       must(
         ended.code === 0,
-        `${name} ended with ${ended.code}\n${gatesIn(ended.stdout)}\n${ended.stderr}`,
+        `${name} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
       );
-      await nothingLeft(id);
+      await assertNoProcessLeft(id);
       const result: Result = JSON.parse(ended.stdout);
       const injected = result.faults.filter(({ outcome }) => outcome === 'injected');
       for (const kind of KINDS) {
@@ -57,7 +57,7 @@ export const membership: Scenario = {
         );
       }
       for (const one of injected) shapes.add(`${one.kind}:${one.shape}`);
-      say(`${name}: ${await describe(result)}`);
+      log(`${name}: ${await summarizeRun(result)}`);
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       await run(`seed ${seed}`, '--seed', String(seed));
@@ -68,7 +68,8 @@ export const membership: Scenario = {
     ).filter((name) => !shapes.has(name));
     must(missing.length === 0, `no seed had ${missing.join(', ')}`);
     // The simulator's workloads are those that the reference store supports.
-    for (const name of simulated.keys()) await run(name, '--workload', name, '--seed', '11');
+    for (const name of SIMULATED_WORKLOADS.keys())
+      await run(name, '--workload', name, '--seed', '11');
   },
 };
 
@@ -76,23 +77,25 @@ export const membership: Scenario = {
  * Summarizes a run, and throws unless the members and the leader changed and every new node served
  * a client.
  */
-async function describe({ directory, statistics, verdict, faults }: Result): Promise<string> {
-  const cluster = await linesOf(path.join(directory, 'cluster.jsonl'));
+async function summarizeRun({ directory, statistics, verdict, faults }: Result): Promise<string> {
+  const cluster = await readJsonLines(path.join(directory, 'cluster.jsonl'));
   const voters = cluster.flatMap((line) => (line.type === 'members' ? (line.voters ?? []) : []));
   const led = new Set(cluster.flatMap(({ node, role }) => (role === 'leader' ? [node] : [])));
   must(voters.length > 0, 'the members never changed');
   must(led.size > 1, 'the leader never changed');
-  const history = await linesOf(path.join(directory, 'history.jsonl'));
-  const asked = new Set(history.flatMap(({ type, node }) => (type === 'ok' && node ? [node] : [])));
+  const history = await readJsonLines(path.join(directory, 'history.jsonl'));
+  const serving = new Set(
+    history.flatMap(({ type, node }) => (type === 'ok' && node ? [node] : [])),
+  );
   const joined = ['n6', 'n7'].filter((node) => voters.includes(node));
-  for (const node of joined) must(asked.has(node), `${node} joined but served no client`);
+  for (const node of joined) must(serving.has(node), `${node} joined but served no client`);
   return (
     `${statistics.operations.ok} ok, ${faults.length} faults, ${new Set(voters).size} nodes voted, ` +
     `${led.size} led, ${verdict.keys.valid} keys linearizable`
   );
 }
 
-async function linesOf(file: string): Promise<readonly Line[]> {
+async function readJsonLines(file: string): Promise<readonly Line[]> {
   const text = await readFile(file, 'utf8');
   return text
     .split('\n')

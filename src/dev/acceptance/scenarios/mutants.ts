@@ -1,4 +1,4 @@
-import { start } from '../gong.ts';
+import { startProcess } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const mutants: Scenario = {
@@ -6,11 +6,12 @@ export const mutants: Scenario = {
   promise:
     'tests or simulated runs detect at least 90 % of the mutants of the Raft core and driver',
   nightlyOnly: 'it measures the test suite, and a small sample says little',
-  async run({ isShort, id, say }) {
+  async run({ isShort, id, log }) {
     const sample = isShort ? ['--sample', '20', '--seed', '1'] : [];
-    const { code, stdout, stderr } = await start(['src/dev/mutants/main.ts', ...sample], { id })
-      .ended;
+    const { code, stdout, stderr } = await startProcess(['src/dev/mutants/main.ts', ...sample], {
+      id,
+    }).ended;
     must(code === 0, `exit ${code}: ${stdout}${stderr}`);
-    for (const line of stdout.trim().split('\n')) say(line);
+    for (const line of stdout.trim().split('\n')) log(line);
   },
 };

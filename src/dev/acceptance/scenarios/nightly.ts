@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import path from 'node:path';
-import type { NightResult } from '../../../experiments/nightly/result.ts';
-import { gong, ROOT, start, temporary } from '../gong.ts';
+import type { NightlyResult } from '../../../experiments/nightly/result.ts';
+import { gong, ROOT, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
@@ -14,12 +14,12 @@ export const nightly: Scenario = {
   promise:
     'a nightly run of 3 minutes finds a store that loses one write in 500, and prints a ' +
     'command that reproduces the failure',
-  async run({ isShort, id, say }) {
+  async run({ isShort, id, log }) {
     for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
-      await using folder = await temporary();
+      await using folder = await createTempDirectory();
       // The short form has few operations on a busy machine, so it loses more writes.
       const planted = JSON.stringify({ loseEvery: isShort ? 50 : 500 });
-      const store = start([STORE, '0', planted], { id });
+      const store = startProcess([STORE, '0', planted], { id });
       try {
         const [url] = (await once(store.child.stdout ?? store.child, 'data')) as [Buffer];
         const options = { endpoints: String(url).trim(), ...(isShort && { duration: '10s' }) };
@@ -28,15 +28,12 @@ export const nightly: Scenario = {
         writeFileSync(config, JSON.stringify({ suites: { nightly: { targets } } }));
         const results = path.join(folder.path, 'results');
         const budget = isShort ? '90s' : '3m';
-        const words = ['nightly', '--config', config, '--budget', budget];
-        const { code, stdout, stderr } = await gong(
-          [...words, '--json', '--results-dir', results],
-          {
-            id,
-          },
-        );
+        const args = ['nightly', '--config', config, '--budget', budget];
+        const { code, stdout, stderr } = await gong([...args, '--json', '--results-dir', results], {
+          id,
+        });
         must(code === 1, `ended with ${code}\n${stderr}`);
-        const result = JSON.parse(stdout) as NightResult;
+        const result = JSON.parse(stdout) as NightlyResult;
         // Which kinds of anomaly a few short runs show depends on their timing.
         const names = result.findings.map(({ name }) => name);
         must(isShort || names.length === 1, `several findings for one defect: ${names.join('; ')}`);
@@ -51,15 +48,15 @@ export const nightly: Scenario = {
           isShort || again.failed >= 3,
           `the command failed in ${again.failed} of ${again.runs} runs`,
         );
-        const place = path.join(results, 'nights', result.night);
+        const directory = path.join(results, 'nights', result.night);
         for (const file of ['summary.md', 'junit.xml', 'night.json']) {
-          must(existsSync(path.join(place, file)), `there is no ${file}`);
+          must(existsSync(path.join(directory, file)), `there is no ${file}`);
         }
         must(
-          readFileSync(path.join(place, 'summary.md'), 'utf8').includes(again.command),
+          readFileSync(path.join(directory, 'summary.md'), 'utf8').includes(again.command),
           'the summary has no command',
         );
-        say(
+        log(
           `night ${round}: ${finding?.runs.length} runs saw it in ${result.seconds} s; ` +
             `again in ${again.failed} of ${again.runs} runs ${again.how}`,
         );

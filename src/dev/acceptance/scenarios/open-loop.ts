@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 import type { StatsFile } from '../../../analysis/statistics/load.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
-import { gong, ROOT, start, type Started, temporary } from '../gong.ts';
+import { gong, ROOT, startProcess, type StartedProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
@@ -34,15 +34,17 @@ export const openLoop: Scenario = {
     'implies, while a closed loop hides the stall',
   isQuiet: true,
   async run(context) {
-    const { isShort, say } = context;
+    const { isShort, log } = context;
     const closed = await measure(context, ['--concurrency', `${CLIENTS}`]);
     // The closed loop makes no progress in a stall, so its rate is scaled to the time without
     // stalls.
     const working = 1 - STALL_SECONDS / PERIOD_SECONDS;
     const closedRate = closed.stats.load.startedPerSecond / working;
-    say(`closed loop: ${Math.round(closedRate)}/s, p99 ${shown(closed)}, which hides the stalls`);
+    log(
+      `closed loop: ${Math.round(closedRate)}/s, p99 ${formatP99(closed)}, which hides the stalls`,
+    );
     const hiddenSeconds = STALL_SECONDS * (isShort ? SHORT_SHARE : 0.1);
-    must(closed.p99Seconds < hiddenSeconds, `the closed loop shows a p99 of ${shown(closed)}`);
+    must(closed.p99Seconds < hiddenSeconds, `the closed loop shows a p99 of ${formatP99(closed)}`);
 
     const half = Math.floor(closedRate / 2);
     // With the same number of clients, the backlog of a stall drains at the closed loop's rate.
@@ -70,8 +72,8 @@ async function compare(
   const implied = impliedP99Seconds(rate, drainRate);
   const { lateNs, neverStarted } = open.stats.load;
   const deviation = Math.abs(open.p99Seconds / implied - 1);
-  context.say(
-    `open loop at ${rate}/s, ${concurrency} clients: p99 ${shown(open)}, its schedule implies ` +
+  context.log(
+    `open loop at ${rate}/s, ${concurrency} clients: p99 ${formatP99(open)}, its schedule implies ` +
       `${implied.toFixed(3)} s, ${(deviation * 100).toFixed(1)} % off; ` +
       `at most ${(lateNs.max / 1e9).toFixed(2)} s late, ${neverStarted} never started`,
   );
@@ -94,14 +96,14 @@ function impliedP99Seconds(rate: number, drainRate: number): number {
 
 /** Runs two stall periods against a new store, so that every run meets the same stalls. */
 async function measure({ id }: ScenarioContext, load: readonly string[]): Promise<Measured> {
-  await using results = await temporary();
+  await using results = await createTempDirectory();
   const stall = { everyMs: PERIOD_SECONDS * 1_000, forMs: STALL_SECONDS * 1_000 };
   const planted = JSON.stringify({ stall, serviceMs: SERVICE_MS });
-  const store = start([STORE, '0', planted], { id });
+  const store = startProcess([STORE, '0', planted], { id });
   try {
     const args =
       '--workload rw-register --key-ops 10 --duration 20s --operation-timeout 10s --json';
-    const url = await urlOf(store);
+    const url = await readStoreUrl(store);
     const ended = await gong(
       ['run', '--target', TARGET, '--endpoints', url, ...args.split(' '), ...load].concat([
         '--results-dir',
@@ -119,7 +121,7 @@ async function measure({ id }: ScenarioContext, load: readonly string[]): Promis
   }
 }
 
-async function urlOf(store: Started): Promise<string> {
+async function readStoreUrl(store: StartedProcess): Promise<string> {
   must(store.child.stdout !== null, 'the store has no standard output');
   const [line] = await once(store.child.stdout, 'data');
   return String(line).trim();
@@ -134,6 +136,6 @@ function p99Seconds({ rows }: StatsFile): number {
   return all.quantileNs(0.99) / 1e9;
 }
 
-function shown({ p99Seconds }: Measured): string {
+function formatP99({ p99Seconds }: Measured): string {
   return `${p99Seconds.toFixed(3)} s`;
 }

@@ -6,11 +6,18 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
 import { ensureImage } from '../../../clusters/docker/images/index.ts';
-import { LABEL, labelsOf, runIdOf } from '../../../clusters/docker/labels.ts';
-import { leftOf } from '../../../clusters/docker/testing/left-of.ts';
+import { LABEL, createRunLabels, createRunId } from '../../../clusters/docker/labels.ts';
+import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { DOOR, gatesIn, ROOT, start, temporary, UNHURRIED } from '../gong.ts';
-import { processesOf } from '../processes.ts';
+import {
+  GONG_PROGRAM,
+  formatGateFailures,
+  ROOT,
+  startProcess,
+  createTempDirectory,
+  LOW_RATE_FLAGS,
+} from '../gong.ts';
+import { listTaggedProcesses } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const RUN = ['run', '--cluster', 'docker', '--nodes', '3', '--duration', '8s', '--json'];
@@ -22,14 +29,14 @@ export const outside: Scenario = {
   promise:
     'a run in containers opens ports only on loopback, for every form of DOCKER_HOST; from ' +
     'inside a container, Gong reaches its nodes over a shared network',
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('docker', say))) return;
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('docker', log))) return;
     const engine = await connectEngine();
-    await using place = await temporary();
+    await using directory = await createTempDirectory();
     await using stack = new AsyncDisposableStack();
-    const socket = path.join(place.path, 'engine.sock');
+    const socket = path.join(directory.path, 'engine.sock');
     const forward = async (at: net.ListenOptions): Promise<number> =>
-      stack.use(await forwarder(engine, at)).port;
+      stack.use(await startForwarder(engine, at)).port;
     await forward({ path: socket });
     const [v4, v6] = [
       await forward({ host: '127.0.0.1', port: 0 }),
@@ -47,31 +54,38 @@ export const outside: Scenario = {
     const tried = spellings.filter((_, i) => !isShort || [0, 2, 5].includes(i));
     for (const [i, spelled] of tried.entries()) {
       const name = Object.values(spelled).join(' and ');
-      const args = [...RUN, ...UNHURRIED, '--seed', String(i), '--results-dir', place.path];
+      const args = [
+        ...RUN,
+        ...LOW_RATE_FLAGS,
+        '--seed',
+        String(i),
+        '--results-dir',
+        directory.path,
+      ];
       const env = { TESTCONTAINERS_HOST_OVERRIDE: undefined, ...spelled };
-      const run = start([DOOR, ...args], { id, env });
-      const runId = runIdOf(String(i), run.child.pid);
+      const run = startProcess([GONG_PROGRAM, ...args], { id, env });
+      const runId = createRunId(String(i), run.child.pid);
       const seen = new Set<string>();
       while (run.child.exitCode === null && run.child.signalCode === null) {
-        for (const one of await openedBy(engine, runId, id)) seen.add(one);
+        for (const one of await listOpenPorts(engine, runId, id)) seen.add(one);
         await new Promise((resolve) => setTimeout(resolve, 200));
       }
       const { code, stdout, stderr } = await run.ended;
-      must(code === 0, `${name}: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
+      must(code === 0, `${name}: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
       const open = [...seen].filter((one) => !/^(?:127\.|\[::1\])/.test(one));
       must(open.length === 0, `${name}: these addresses are not on loopback: ${open.join(', ')}`);
       // The reaper and each node have one port.
       must(seen.size >= 4, `${name}: only ${[...seen].join(', ')} was seen`);
-      const left = await leftOf(engine, runId);
+      const left = await listRunResources(engine, runId);
       must(left.length === 0, `${name}: the engine still has ${left.join(', ')}`);
-      say(`${name}: ${seen.size} ports, all on loopback`);
+      log(`${name}: ${seen.size} ports, all on loopback`);
     }
-    say(await fromInside(engine, isShort));
+    log(await runInsideContainer(engine, isShort));
   },
 };
 
 /** Forwards connections from a loopback port or a Unix socket to the Docker engine. */
-async function forwarder(
+async function startForwarder(
   { address }: Engine,
   at: net.ListenOptions,
 ): Promise<{ readonly port: number } & AsyncDisposable> {
@@ -105,7 +119,11 @@ async function forwarder(
 }
 
 /** Lists the addresses on which the processes and containers of a run listen. */
-async function openedBy({ docker }: Engine, runId: string, id: string): Promise<readonly string[]> {
+async function listOpenPorts(
+  { docker }: Engine,
+  runId: string,
+  id: string,
+): Promise<readonly string[]> {
   const containers = await Promise.all(
     [LABEL.run, LABEL.reaper].map((label) =>
       docker.listContainers({ filters: { label: [`${label}=${runId}`] } }),
@@ -113,8 +131,8 @@ async function openedBy({ docker }: Engine, runId: string, id: string): Promise<
   );
   const ports = containers.flat().flatMap(({ Ports }) => Ports);
   const published = ports.filter(({ PublicPort }) => PublicPort !== undefined);
-  const sockets = new Set(processesOf(id).flatMap(({ pid }) => socketsOf(pid)));
-  const listening = [...listeners('tcp'), ...listeners('tcp6')];
+  const sockets = new Set(listTaggedProcesses(id).flatMap(({ pid }) => listSocketInodes(pid)));
+  const listening = [...listListeners('tcp'), ...listListeners('tcp6')];
   return [
     ...published.map(({ IP, PublicPort }) => `${IP}:${PublicPort}`),
     ...listening
@@ -127,18 +145,18 @@ async function openedBy({ docker }: Engine, runId: string, id: string): Promise<
 }
 
 /** Lists the inodes of the open sockets of a process. */
-function socketsOf(pid: number): readonly string[] {
+function listSocketInodes(pid: number): readonly string[] {
   // The process may exit or close a socket during the scan.
-  const found = whileThere(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  const found = ignoreErrors(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
   return found.flatMap((fd) => {
-    const leadsTo = whileThere(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
+    const leadsTo = ignoreErrors(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
     return /^socket:\[(\d+)\]$/.exec(leadsTo)?.[1] ?? [];
   });
 }
 
-function whileThere<T>(look: () => T): T | undefined {
+function ignoreErrors<T>(read: () => T): T | undefined {
   try {
-    return look();
+    return read();
   } catch {
     return undefined;
   }
@@ -148,7 +166,7 @@ function whileThere<T>(look: () => T): T | undefined {
  * Parses the listening sockets in /proc/net/tcp. Addresses are hexadecimal words in host byte
  * order; see proc_pid_net(5).
  */
-function listeners(
+function listListeners(
   table: 'tcp' | 'tcp6',
 ): readonly { readonly address: string; readonly port: number; readonly inode: string }[] {
   const rows = readFileSync(`/proc/net/${table}`, 'utf8').trim().split('\n').slice(1);
@@ -170,7 +188,7 @@ function listeners(
  * Runs Gong in a container that mounts the Docker socket, as dev containers and CI agents do. Gong
  * has another path there and cannot build images, so it must find those built outside.
  */
-async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
+async function runInsideContainer(engine: Engine, isShort: boolean): Promise<string> {
   const { docker, socketPath } = engine;
   const { id: Image } = await ensureImage(engine, 'raft');
   const nemesis = isShort ? [] : ['--nemesis', 'partition,kill', '--duration', '30s'];
@@ -180,14 +198,14 @@ async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
       'node',
       '/elsewhere/src/cli/gong.mjs',
       ...RUN,
-      ...UNHURRIED,
+      ...LOW_RATE_FLAGS,
       ...nemesis,
       '--results-dir',
       '/tmp/results',
     ],
     WorkingDir: '/tmp',
     // With these labels, the next run removes the container if this process is killed.
-    Labels: labelsOf(`gong-outside-${process.pid}`),
+    Labels: createRunLabels(`gong-outside-${process.pid}`),
     HostConfig: {
       Binds: [`${ROOT}:/elsewhere:ro`, `${socketPath}:${SOCKET}`],
       SecurityOpt: ['label=disable'],
@@ -202,7 +220,7 @@ async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
     await container.start();
     const { StatusCode: code } = await container.wait();
     const [stdout, stderr] = await said;
-    must(code === 0, `inside a container: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
+    must(code === 0, `inside a container: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
     const { verdict } = JSON.parse(stdout);
     const { NetworkSettings } = await container.inspect();
     const networks = Object.keys(NetworkSettings.Networks);

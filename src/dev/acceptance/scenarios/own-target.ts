@@ -1,9 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { DOOR, type Ended, gong, machinePath, ROOT, start, temporary } from '../gong.ts';
-import { callsOf, example, startStore, writeScript } from '../own-store.ts';
-import { nothingLeft, until } from '../processes.ts';
+import {
+  GONG_PROGRAM,
+  type ProcessResult,
+  gong,
+  systemPath,
+  ROOT,
+  startProcess,
+  createTempDirectory,
+} from '../gong.ts';
+import { readScriptCalls, readExampleTarget, startStore, writeScript } from '../external-store.ts';
+import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 export const ownTarget: Scenario = {
@@ -12,74 +20,74 @@ export const ownTarget: Scenario = {
     "the manual's example target works and finds a lost write; fault scripts take effect and " +
     'are always healed',
   async run(context) {
-    await asTheManualTells(context);
-    await lostWrite(context);
-    await stoppedByScript(context);
-    await scriptsThatFail(context);
-    await interrupted(context);
-    await killed(context);
+    await checkManualExample(context);
+    await checkLostWrite(context);
+    await checkScriptFault(context);
+    await checkFailingScripts(context);
+    await checkInterruption(context);
+    await checkKill(context);
   },
 };
 
-interface Place {
+interface Project {
   readonly path: string;
   readonly target: string;
 }
 
-async function withPlace(act: (place: Place) => Promise<void>): Promise<void> {
-  await using directory = await temporary();
+async function withProject(act: (project: Project) => Promise<void>): Promise<void> {
+  await using directory = await createTempDirectory();
   const target = path.join(directory.path, 'my-target.ts');
-  await writeFile(target, example());
+  await writeFile(target, readExampleTarget());
   await act({ path: directory.path, target });
 }
 
 function run(
-  { path: cwd, target }: Place,
+  { path: cwd, target }: Project,
   url: string,
   options: string,
   id: string,
-): Promise<Ended> {
+): Promise<ProcessResult> {
   const args = ['run', '--target', target, '--endpoints', url, ...options.split(' ')];
   return gong(args, { id, cwd });
 }
 
-function shown(ended: Ended): string {
+function formatResult(ended: ProcessResult): string {
   return `exit ${ended.code}\n${ended.stderr}\n${ended.stdout}`;
 }
 
-async function asTheManualTells({ id, isShort, say }: ScenarioContext): Promise<void> {
-  await using place = await temporary();
+async function checkManualExample({ id, isShort, log }: ScenarioContext): Promise<void> {
+  await using project = await createTempDirectory();
   await using store = await startStore(id);
-  const clone = isShort ? ROOT : path.join(place.path, 'gong');
-  const sh = async (script: string, cwd: string): Promise<Ended> => {
-    const env = { PATH: machinePath() };
-    const ended = await start(['-c', script], { id, command: 'bash', cwd, env }).ended;
-    must(ended.code === 0, `${script}: ${shown(ended)}`);
+  const clone = isShort ? ROOT : path.join(project.path, 'gong');
+  const sh = async (script: string, cwd: string): Promise<ProcessResult> => {
+    const env = { PATH: systemPath() };
+    const ended = await startProcess(['-c', script], { id, command: 'bash', cwd, env }).ended;
+    must(ended.code === 0, `${script}: ${formatResult(ended)}`);
     return ended;
   };
   if (!isShort) {
-    await sh(`git clone -q ${ROOT} ${clone}`, place.path);
+    await sh(`git clone -q ${ROOT} ${clone}`, project.path);
     await sh('npm ci --ignore-scripts', clone);
   }
   // The target file is outside the clone, because it must work from any directory.
-  const target = path.join(place.path, 'my-target.ts');
-  await writeFile(target, example(clone));
-  const results = path.join(place.path, 'results');
+  const target = path.join(project.path, 'my-target.ts');
+  await writeFile(target, readExampleTarget(clone));
+  const results = path.join(project.path, 'results');
   const ended = await sh(
     `npx gong run --target ${target} --endpoints ${store.url} --duration 5s --results-dir ${results}`,
     clone,
   );
-  must(/^LINEARIZABLE$/m.test(ended.stdout), shown(ended));
-  say(`the manual's example: LINEARIZABLE, ${/\d+ ok\/s/.exec(ended.stdout)?.[0] ?? ''}`);
+  must(/^LINEARIZABLE$/m.test(ended.stdout), formatResult(ended));
+  log(`the manual's example: LINEARIZABLE, ${/\d+ ok\/s/.exec(ended.stdout)?.[0] ?? ''}`);
 }
 
-async function lostWrite({ id, say }: ScenarioContext): Promise<void> {
+async function checkLostWrite({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id, { loseEvery: 200 });
-  await withPlace(async (place) => {
+  await withProject(async (project) => {
     // The run stops at the first violation, so it does not depend on the machine's speed.
-    const ended = await run(place, store.url, '--duration 60s --stop-on-violation', id);
-    must(ended.code === 1, `a lost write: ${shown(ended)}`);
-    say('one write in 200 lost: exit 1');
+    const ended = await run(project, store.url, '--duration 60s --stop-on-violation', id);
+    must(ended.code === 1, `a lost write: ${formatResult(ended)}`);
+    log('one write in 200 lost: exit 1');
   });
 }
 
@@ -91,24 +99,24 @@ function jsonLines(file: string): readonly Record<string, unknown>[] {
 const STOP_AND_CONTINUE = (pid: number): string =>
   `case $1 in start) echo stopping; kill -STOP ${pid};; heal) kill -CONT ${pid};; esac`;
 
-async function stoppedByScript({ id, say }: ScenarioContext): Promise<void> {
+async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
-  await withPlace(async (place) => {
-    const script = await writeScript(place.path, 'cut.sh', STOP_AND_CONTINUE(store.pid));
+  await withProject(async (project) => {
+    const script = await writeScript(project.path, 'cut.sh', STOP_AND_CONTINUE(store.pid));
     const options = '--duration 8s --nemesis exec:./cut.sh --nemesis-interval 3s --seed 3';
-    const ended = await run(place, store.url, options, id);
-    must(ended.code === 0, `stopped by a script: ${shown(ended)}`);
-    const history = jsonLines(path.join(place.path, 'results/latest/history.jsonl'));
+    const ended = await run(project, store.url, options, id);
+    must(ended.code === 0, `stopped by a script: ${formatResult(ended)}`);
+    const history = jsonLines(path.join(project.path, 'results/latest/history.jsonl'));
     const events = history.filter(({ process }) => process === 'nemesis');
     must(events.length >= 2 && events[0]?.['f'] === 'exec', JSON.stringify(events));
     const info = history.filter(({ type, process }) => type === 'info' && process !== 'nemesis');
     must(info.length > 0, 'no operation timed out while the store was stopped');
-    const cluster = jsonLines(path.join(place.path, 'results/latest/cluster.jsonl'));
+    const cluster = jsonLines(path.join(project.path, 'results/latest/cluster.jsonl'));
     const fault = JSON.stringify(cluster.find(({ type }) => type === 'fault'));
     must(fault.includes('stopping\\n'), `the script's output is not recorded: ${fault}`);
-    const calls = callsOf(script);
+    const calls = readScriptCalls(script);
     must(calls.at(-1) === 'heal' && calls.at(-2) === 'heal', `no final heal: ${calls.join()}`);
-    say(`a script stops the store: in the history, ${info.length} operations unknown, exit 0`);
+    log(`a script stops the store: in the history, ${info.length} operations unknown, exit 0`);
   });
 }
 
@@ -120,73 +128,85 @@ const FAILING: readonly (readonly [what: string, body: string, code: string])[] 
   ['cannot heal', '[ $1 = start ] || [ -e tried ] || { touch tried; exit 1; }', 'GONG-E152'],
 ];
 
-async function scriptsThatFail({ id, isShort, say }: ScenarioContext): Promise<void> {
+async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
   // The tests of the endpoints cluster cover all of these scripts.
   for (const [what, body, code] of isShort ? FAILING.slice(-1) : FAILING) {
-    await withPlace(async (place) => {
-      const script = await writeScript(place.path, 'cut.sh', body);
+    await withProject(async (project) => {
+      const script = await writeScript(project.path, 'cut.sh', body);
       const options = '--duration 6s --nemesis exec:./cut.sh --nemesis-interval 2s';
       const impatience = what === 'hangs' ? ' --hook-timeout 2s' : '';
-      const ended = await run(place, store.url, `${options}${impatience}`, id);
-      must(ended.code === 75, `a script that ${what}: ${shown(ended)}`);
-      must(ended.stderr.includes(code), `a script that ${what}: no ${code}\n${shown(ended)}`);
+      const ended = await run(project, store.url, `${options}${impatience}`, id);
+      must(ended.code === 75, `a script that ${what}: ${formatResult(ended)}`);
+      must(
+        ended.stderr.includes(code),
+        `a script that ${what}: no ${code}\n${formatResult(ended)}`,
+      );
       must(/^ {2}fix {3}\S/m.test(ended.stderr), `a script that ${what}: no fix`);
-      const calls = callsOf(script);
+      const calls = readScriptCalls(script);
       must(/^start \d+$/.test(calls[0] ?? ''), `never started: ${calls.join()}`);
       must(calls[1] === 'heal' && calls.at(-1) === 'heal', `not healed: ${calls.join()}`);
-      await nothingLeft(id);
-      say(`a script that ${what}: exit 75, ${code}, ${calls.length - 1} heals, nothing left`);
+      await assertNoProcessLeft(id);
+      log(`a script that ${what}: exit 75, ${code}, ${calls.length - 1} heals, nothing left`);
     });
   }
 }
 
 /** Starts a run, and waits until it has called its fault script. */
-async function begun(place: Place, url: string, id: string, script: string) {
-  const args = ['--target', place.target, '--endpoints', url, '--nemesis', 'exec:./cut.sh'];
+async function startScriptedRun(project: Project, url: string, id: string, script: string) {
+  const args = ['--target', project.target, '--endpoints', url, '--nemesis', 'exec:./cut.sh'];
   const options = ['--duration', '20s', '--nemesis-interval', '8s'];
-  const running = start([DOOR, 'run', ...args, ...options], { id, cwd: place.path });
-  await until('the script to be called', 120_000, () => {
-    must(running.child.exitCode === null, `gong ended by itself:\n${running.said()}`);
-    return callsOf(script).length > 0;
+  const running = startProcess([GONG_PROGRAM, 'run', ...args, ...options], {
+    id,
+    cwd: project.path,
+  });
+  await waitUntil('the script to be called', 120_000, () => {
+    must(running.child.exitCode === null, `gong ended by itself:\n${running.stderrSoFar()}`);
+    return readScriptCalls(script).length > 0;
   });
   return running;
 }
 
-async function interrupted({ id, say }: ScenarioContext): Promise<void> {
+async function checkInterruption({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
-  await withPlace(async (place) => {
-    const script = await writeScript(place.path, 'cut.sh', '[ $1 = heal ] || sleep 300');
-    const running = await begun(place, store.url, id, script);
+  await withProject(async (project) => {
+    const script = await writeScript(project.path, 'cut.sh', '[ $1 = heal ] || sleep 300');
+    const running = await startScriptedRun(project, store.url, id, script);
     running.child.kill('SIGINT');
     const ended = await running.ended;
-    must(ended.code === 130, `SIGINT in the middle of a start: ${shown(ended)}`);
-    must(callsOf(script).at(-1) === 'heal', `not healed: ${callsOf(script).join()}`);
-    await nothingLeft(id);
-    say('Ctrl-C while a start hangs: it is killed, healed, exit 130, nothing left');
+    must(ended.code === 130, `SIGINT in the middle of a start: ${formatResult(ended)}`);
+    must(
+      readScriptCalls(script).at(-1) === 'heal',
+      `not healed: ${readScriptCalls(script).join()}`,
+    );
+    await assertNoProcessLeft(id);
+    log('Ctrl-C while a start hangs: it is killed, healed, exit 130, nothing left');
   });
 }
 
-async function killed({ id, isShort, say }: ScenarioContext): Promise<void> {
+async function checkKill({ id, isShort, log }: ScenarioContext): Promise<void> {
   const moments = [
     ['a fault is in force', ''],
     ['a start hangs', 'sleep 300'],
   ] as const;
   for (const [what, hang] of isShort ? moments.slice(0, 1) : moments) {
     await using store = await startStore(id);
-    await withPlace(async (place) => {
+    await withProject(async (project) => {
       const body = `${STOP_AND_CONTINUE(store.pid)}\n[ $1 = heal ] || ${hang || 'true'}`;
-      const script = await writeScript(place.path, 'cut.sh', body);
-      const running = await begun(place, store.url, id, script);
+      const script = await writeScript(project.path, 'cut.sh', body);
+      const running = await startScriptedRun(project, store.url, id, script);
       running.child.kill('SIGKILL');
       await running.ended;
-      await nothingLeft(id);
-      must(callsOf(script).at(-1) === 'heal', `not healed: ${callsOf(script).join()}`);
+      await assertNoProcessLeft(id);
+      must(
+        readScriptCalls(script).at(-1) === 'heal',
+        `not healed: ${readScriptCalls(script).join()}`,
+      );
       const { status } = await fetch(`${store.url}/health`, {
         signal: AbortSignal.timeout(30_000),
       });
       must(status === 200, 'the store does not serve again');
-      say(`kill -9 of gong while ${what}: healed, the store serves, nothing left`);
+      log(`kill -9 of gong while ${what}: healed, the store serves, nothing left`);
     });
   }
 }

@@ -1,5 +1,5 @@
 import type { RunJson } from '../../../report/json.ts';
-import { gatesIn, gong, temporary } from '../gong.ts';
+import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const RUN =
@@ -12,25 +12,25 @@ export const patroni: Scenario = {
   promise:
     'Patroni replaces a primary that is cut off: asynchronous mode loses acknowledged writes, and ' +
     'synchronous mode keeps them',
-  async run({ isShort, id, say }) {
+  async run({ isShort, id, log }) {
     if (!isShort) {
       const fetched = await gong(['target', 'fetch', 'patroni'], { id });
       must(fetched.code === 0, fetched.stderr);
     }
     for (const [mode, exit] of Object.entries(EXITS)) {
-      await using results = await temporary();
-      const words = `${RUN} --set patroni.replication=${mode} --no-html ${isShort ? '--dry-run' : '--json'}`;
-      const ran = await gong([...words.split(' '), '--results-dir', results.path], { id });
+      await using results = await createTempDirectory();
+      const command = `${RUN} --set patroni.replication=${mode} --no-html ${isShort ? '--dry-run' : '--json'}`;
+      const ran = await gong([...command.split(' '), '--results-dir', results.path], { id });
       must(
         ran.code === (isShort ? 0 : exit),
-        `${mode} ended with ${ran.code}\n${isShort ? '' : gatesIn(ran.stdout)}\n${ran.stderr}`,
+        `${mode} ended with ${ran.code}\n${isShort ? '' : formatGateFailures(ran.stdout)}\n${ran.stderr}`,
       );
-      say(`${mode}: ${isShort ? 'planned, not run' : failoverIn(JSON.parse(ran.stdout))}`);
+      log(`${mode}: ${isShort ? 'planned, not run' : describeFailover(JSON.parse(ran.stdout))}`);
     }
   },
 };
 
-function failoverIn({ faults: [fault], verdict }: RunJson): string {
+function describeFailover({ faults: [fault], verdict }: RunJson): string {
   must(fault?.outcome === 'injected' && fault.election !== null, 'no standby took over');
   const found = verdict?.failures[0]?.sentence ?? `${verdict?.completed} operations linearizable`;
   return `${fault.election.node} took over on timeline ${fault.election.term}; ${found}`;

@@ -3,7 +3,13 @@ import path from 'node:path';
 import { defined } from '../../../lib/assert.ts';
 import { type Defect, DEFECTS } from '../../../raft/defects/index.ts';
 import { runPaths } from '../../../results/paths.ts';
-import { DOOR, type Ended, gong, start, temporary } from '../gong.ts';
+import {
+  GONG_PROGRAM,
+  type ProcessResult,
+  gong,
+  startProcess,
+  createTempDirectory,
+} from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const SECONDS_MAX = 60;
@@ -20,34 +26,34 @@ export const plantedBugs: Scenario = {
     `gong run --defect finds each planted bug on real processes within ${SECONDS_MAX} s, every ` +
     'time; the same runs pass without the bug',
   async run(context) {
-    const { isShort, say } = context;
+    const { isShort, log } = context;
     const all = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
     must(all.length >= DEFECTS_MIN, `clients can see ${all.length} planted bugs`);
     const chosen = isShort ? all.filter(({ name }) => QUICK.includes(name)) : all;
-    await using results = await temporary();
+    await using results = await createTempDirectory();
     const commands: string[] = [];
     for (const defect of chosen) {
       const seconds: number[] = [];
       for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
-        const found = await find(defect, results.path, context);
+        const found = await findDefect(defect, results.path, context);
         seconds.push(found.seconds);
         if (round === 1) commands.push(found.withoutIt);
       }
-      say(`${defect.name}: found in ${seconds.map((one) => one.toFixed(0)).join(', ')} s`);
+      log(`${defect.name}: found in ${seconds.map((one) => one.toFixed(0)).join(', ')} s`);
     }
-    const controls = isShort ? commands.slice(0, 1) : spread(commands, CONTROLS);
+    const controls = isShort ? commands.slice(0, 1) : pickEvenly(commands, CONTROLS);
     for (const command of controls) {
-      const { code, stdout, stderr } = await asTyped(command, context);
+      const { code, stdout, stderr } = await runInShell(command, context);
       must(code === 0, `without a planted bug: exit ${code} of ${command}\n${stderr}${stdout}`);
     }
-    say(`without a planted bug: ${controls.length} of the same runs pass`);
+    log(`without a planted bug: ${controls.length} of the same runs pass`);
   },
 };
 
 /**
  * Runs a planted bug, and returns the duration and the command for the same run without the bug.
  */
-async function find(
+async function findDefect(
   { name, breaks }: Defect,
   resultsDir: string,
   { id, isShort }: ScenarioContext,
@@ -58,13 +64,13 @@ async function find(
   must(code === expected, `${name}: exit ${code}, not ${expected}\n${stderr}${stdout}`);
   // The short form shares the machine, so it does not check times.
   must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
-  mustNameIt(path.join(resultsDir, 'latest'), breaks, ended);
+  checkReport(path.join(resultsDir, 'latest'), breaks, ended);
   const withoutIt = defined(/^ {2}without +npx gong (.*)$/m.exec(stderr)?.[1], 'the other command');
   return { seconds, withoutIt };
 }
 
 /** Checks that the report names the violated key or the broken threshold. */
-function mustNameIt(directory: string, breaks: Defect['breaks'], { stdout }: Ended): void {
+function checkReport(directory: string, breaks: Defect['breaks'], { stdout }: ProcessResult): void {
   const { summaryMarkdown, failureDir } = runPaths(directory);
   const summary = readFileSync(summaryMarkdown, 'utf8');
   must(/^\*\*PLANTED BUG /m.test(summary), 'the summary says that a bug was planted');
@@ -78,13 +84,13 @@ function mustNameIt(directory: string, breaks: Defect['breaks'], { stdout }: End
 }
 
 /** Picks `count` commands at even intervals. */
-function spread(commands: readonly string[], count: number): readonly string[] {
+function pickEvenly(commands: readonly string[], count: number): readonly string[] {
   const at = (i: number): number => Math.floor((i * commands.length) / count);
   return Array.from({ length: count }, (_, i) => commands[at(i)] ?? '');
 }
 
 /** Runs a printed command through a shell, as a user would after copying it. */
-async function asTyped(command: string, { id }: ScenarioContext): Promise<Ended> {
-  const door = `'${process.execPath}' '${DOOR}'`;
-  return start(['-c', `exec ${door} ${command}`], { id, command: '/bin/sh' }).ended;
+async function runInShell(command: string, { id }: ScenarioContext): Promise<ProcessResult> {
+  const program = `'${process.execPath}' '${GONG_PROGRAM}'`;
+  return startProcess(['-c', `exec ${program} ${command}`], { id, command: '/bin/sh' }).ended;
 }

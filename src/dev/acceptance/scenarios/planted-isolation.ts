@@ -4,7 +4,7 @@ import type { ReportedAnomaly } from '../../../../checker/index.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { runPaths } from '../../../results/paths.ts';
 import { PLANTED_STORES, type PlantedStore } from '../../../targets/planted/stores.ts';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const SECONDS_MAX = 60;
@@ -16,16 +16,16 @@ export const plantedIsolation: Scenario = {
   name: 'planted-isolation',
   promise: `gong run --defect finds each store with weaker isolation within ${SECONDS_MAX} s and names the transactions; the correct store passes`,
   async run(context) {
-    const { isShort, say } = context;
-    await using results = await temporary();
+    const { isShort, log } = context;
+    await using results = await createTempDirectory();
     for (const store of PLANTED_STORES.values()) {
       if (isShort && !QUICK.includes(store.name)) continue;
       const seconds: string[] = [];
       for (const seed of isShort ? SEEDS.slice(0, 1) : SEEDS) {
-        const words = ['--seed', seed, '--results-dir', results.path];
-        seconds.push((await runOne(store, words, context)).toFixed(0));
+        const args = ['--seed', seed, '--results-dir', results.path];
+        seconds.push((await runOne(store, args, context)).toFixed(0));
       }
-      say(`${store.name}: ${store.anomaly ?? 'no anomaly'} in ${seconds.join(', ')} s`);
+      log(`${store.name}: ${store.anomaly ?? 'no anomaly'} in ${seconds.join(', ')} s`);
     }
   },
 };
@@ -33,7 +33,7 @@ export const plantedIsolation: Scenario = {
 /** Runs a planted store, checks the result, and returns the duration in seconds. */
 async function runOne(
   { name, anomaly }: PlantedStore,
-  words: readonly string[],
+  args: readonly string[],
   { id, isShort }: ScenarioContext,
 ): Promise<number> {
   // Some stores show several anomalies, and the first to occur may be another one.
@@ -41,7 +41,7 @@ async function runOne(
   const time = isUntilFound
     ? ['--duration', '60s']
     : ['--duration', '3s', '--no-stop-on-violation'];
-  const ended = await gong(['run', '--defect', name, '--json', ...time, ...words], { id });
+  const ended = await gong(['run', '--defect', name, '--json', ...time, ...args], { id });
   const { code, seconds, stdout, stderr } = ended;
   must(code === (anomaly === undefined ? 0 : 1), `${name}: exit ${code}\n${stderr}`);
   must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
@@ -64,10 +64,11 @@ function mustNameTransactions(directory: string, { name, transactions }: Reporte
   const lines = readFileSync(history, 'utf8').split('\n');
   const explained = readFileSync(path.join(failureDir, 'explain.md'), 'utf8');
   must(transactions.length > 0, `${name} names no transaction`);
-  for (const told of transactions) {
-    const [place = told, line, process] = /^line (\d+), process (\d+)/.exec(told) ?? [];
+  for (const description of transactions) {
+    const [location = description, line, process] =
+      /^line (\d+), process (\d+)/.exec(description) ?? [];
     const event = lines[Number(line) - 1] ?? '';
-    must(event.includes(`"process":${process},`), `${told} is not in the history: ${event}`);
-    must(explained.includes(place), `explain.md does not name ${told}`);
+    must(event.includes(`"process":${process},`), `${description} is not in the history: ${event}`);
+    must(explained.includes(location), `explain.md does not name ${description}`);
   }
 }

@@ -1,5 +1,5 @@
 import { isPresent } from '../../testing/needs.ts';
-import { gatesIn, gong, temporary } from '../gong.ts';
+import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** All writes go to one set, whose final read must contain every acknowledged element. */
@@ -15,17 +15,17 @@ export const powerFailure: Scenario = {
   promise:
     'power failures of all nodes lose no acknowledged write; without fsync they lose writes, ' +
     'and Gong detects the loss',
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('docker', say))) return;
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('docker', log))) return;
+    await using results = await createTempDirectory();
     const run = async (fsync: string, duration: string) => {
       const options = ['--duration', duration, '--set', `raft.fsync=${fsync}`];
-      const place = ['--results-dir', results.path];
-      const ended = await gong([...RUN.split(' '), ...options, ...place], { id });
+      const resultsFlags = ['--results-dir', results.path];
+      const ended = await gong([...RUN.split(' '), ...options, ...resultsFlags], { id });
       const wanted = fsync === 'always' ? 0 : 1;
       must(
         ended.code === wanted,
-        `raft.fsync=${fsync} ended with ${ended.code}\n${gatesIn(ended.stdout)}\n${ended.stderr}`,
+        `raft.fsync=${fsync} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
       );
       const { faults, statistics, verdict } = JSON.parse(ended.stdout);
       const functions: readonly { f: string; operations: { ok: number } }[] = statistics.functions;
@@ -42,9 +42,9 @@ export const powerFailure: Scenario = {
       const kept = await run('always', isShort ? '11s' : '60s');
       failures += kept.failures;
       added += kept.added;
-      say(`raft.fsync=always: ${failures} power failures, ${added} acknowledged writes, 0 lost`);
+      log(`raft.fsync=always: ${failures} power failures, ${added} acknowledged writes, 0 lost`);
     }
     const { verdict } = await run('never', '7s');
-    say(`raft.fsync=never: ${verdict.failures[0].sentence}`);
+    log(`raft.fsync=never: ${verdict.failures[0].sentence}`);
   },
 };

@@ -1,4 +1,4 @@
-import { temporary } from '../gong.ts';
+import { createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { Nodes } from '../../nodes.ts';
@@ -19,12 +19,16 @@ const SLICE_CPU_MS_MAX = 10;
 const GAP_RATIO_MAX = 2;
 const CONNECTIONS = 32;
 /** Long timeouts keep the leader stable and writes from failing on a busy machine. */
-const PATIENT = {
+const LONG_TIMEOUTS = {
   'raft.heartbeatInterval': '50ms',
   'raft.electionTimeout': '5000..10000ms',
   'raft.requestTimeout': '30s',
 };
-const SHORT = { 'raft.snapshotThreshold': '2000', 'raft.snapshotTrailing': '2000', ...PATIENT };
+const SHORT = {
+  'raft.snapshotThreshold': '2000',
+  'raft.snapshotTrailing': '2000',
+  ...LONG_TIMEOUTS,
+};
 
 function startNodes(directory: string, settings: Readonly<Record<string, string>>): Promise<Nodes> {
   return Nodes.start({ target: makeRaftTarget(), directory, settings });
@@ -38,9 +42,9 @@ export const raftCompaction: Scenario = {
     'bounded; a snapshot of a million keys does not delay heartbeats',
   isQuiet: true,
   async run(context) {
-    await catchUp(context);
-    await boundedLog(context);
-    await slices(context);
+    await checkCatchUp(context);
+    await checkBoundedLog(context);
+    await checkSnapshotSlices(context);
   },
 };
 
@@ -54,10 +58,10 @@ function puts(count: number, value: string, from = 0): () => Write | undefined {
   };
 }
 
-async function catchUp({ isShort, say }: ScenarioContext): Promise<void> {
+async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
   const count = isShort ? 10_000 : 50_000;
   const settings = isShort ? SHORT : {};
-  await using directory = await temporary();
+  await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
   const leader = await nodes.leader();
   const follower = nodes.cluster.nodes.find((one) => one !== leader) ?? leader;
@@ -79,7 +83,7 @@ async function catchUp({ isShort, say }: ScenarioContext): Promise<void> {
   const during = await writing;
   const { snapshot } = await readStatus(nodes, follower);
   const megabytes = [leader, follower].map((node) => readPeakMemory(nodes, node) / 1e6);
-  say(
+  log(
     `${count} writes behind, a follower caught up in ${seconds.toFixed(1)} s by ` +
       `${snapshot.installed} snapshot of ${(snapshot.bytes / 1e6).toFixed(1)} MB, ` +
       `beside ${during.count} writes (the slowest ${during.slowestMs.toFixed(0)} ms); memory of the ` +
@@ -93,10 +97,10 @@ async function catchUp({ isShort, say }: ScenarioContext): Promise<void> {
   );
 }
 
-async function boundedLog({ isShort, say }: ScenarioContext): Promise<void> {
+async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void> {
   const count = isShort ? 15_000 : 500_000;
   const settings = isShort ? SHORT : {};
-  await using directory = await temporary();
+  await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
   const leader = await nodes.leader();
   const value = 'v'.repeat(1000);
@@ -112,47 +116,47 @@ async function boundedLog({ isShort, say }: ScenarioContext): Promise<void> {
     return one && { ...one, path: `/kv/key-${Math.floor(Math.random() * 1000)}` };
   }).finally(() => clearInterval(watch));
   must(written.failed === 0, `${written.failed} of ${count} writes failed`);
-  const keptMax = isShort ? 8000 : 50_000;
+  const entriesMax = isShort ? 8000 : 50_000;
   // A busy disk may delay the last snapshot; further writes trigger the next one.
   const giveUpMs = performance.now() + (isShort ? 60_000 : 0);
-  let kept = await entriesOf(nodes, leader);
-  while (kept >= keptMax && performance.now() < giveUpMs) {
+  let entries = await countLogEntries(nodes, leader);
+  while (entries >= entriesMax && performance.now() < giveUpMs) {
     await write(nodes.cluster.url(leader), 1, puts(100, value));
-    kept = await entriesOf(nodes, leader);
+    entries = await countLogEntries(nodes, leader);
   }
   const snapshotBytes = sumFileBytes(nodes, leader, 'snapshot-');
-  say(
+  log(
     `${count} writes of 1 kB: never more than ${(walBytesMax / 1e6).toFixed(0)} MB of log on a disk, ` +
-      `${kept} entries at the end, snapshots of ${(snapshotBytes / 1e6).toFixed(1)} MB`,
+      `${entries} entries at the end, snapshots of ${(snapshotBytes / 1e6).toFixed(1)} MB`,
   );
   must(walBytesMax < WAL_BYTES_MAX, `${walBytesMax} bytes of log`);
-  must(kept < keptMax, `${kept} entries were kept`);
+  must(entries < entriesMax, `${entries} entries were kept`);
 }
 
-async function entriesOf(nodes: Nodes, id: NodeId): Promise<number> {
+async function countLogEntries(nodes: Nodes, id: NodeId): Promise<number> {
   const { log } = await readStatus(nodes, id);
   return log.lastIndex - log.firstIndex + 1;
 }
 
-async function slices({ isShort, say }: ScenarioContext): Promise<void> {
+async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<void> {
   const keys = isShort ? 100_000 : 1_000_000;
-  const settings = { ...PATIENT, 'raft.snapshotTrailing': '100' };
-  await using directory = await temporary();
+  const settings = { ...LONG_TIMEOUTS, 'raft.snapshotTrailing': '100' };
+  await using directory = await createTempDirectory();
   const start = (threshold: string): Promise<Nodes> =>
     startNodes(directory.path, { ...settings, 'raft.snapshotThreshold': threshold });
   await using first = await start('1000000000');
   await fill(first, keys);
   const filled = (await readStatus(first, await first.leader())).lastApplied;
-  await applied(first, filled);
-  const without = await gapP99(first, isShort);
+  await waitForApplied(first, filled);
+  const without = await measureGapP99(first, isShort);
   await first[Symbol.asyncDispose]();
   await using nodes = await start('100');
-  await applied(nodes, filled);
-  const withSnapshots = await gapP99(nodes, isShort);
+  await waitForApplied(nodes, filled);
+  const withSnapshots = await measureGapP99(nodes, isShort);
   const statuses = await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node)));
   const taken = statuses.map(({ snapshot }) => snapshot.taken);
   const cpuMs = Math.max(...statuses.map(({ snapshot }) => snapshot.sliceCpuNsMax / 1e6));
-  say(
+  log(
     `${keys} keys: ${taken.join(', ')} snapshots of ` +
       `${((statuses[0]?.snapshot.bytes ?? 0) / 1e6).toFixed(0)} MB, the longest slice ` +
       `${cpuMs.toFixed(1)} ms of CPU; p99 of the gap between signs of a leader ` +
@@ -172,7 +176,7 @@ async function slices({ isShort, say }: ScenarioContext): Promise<void> {
 }
 
 /** Waits until every node has applied the entry at `index`. */
-async function applied(nodes: Nodes, index: number): Promise<void> {
+async function waitForApplied(nodes: Nodes, index: number): Promise<void> {
   await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node, index)));
 }
 
@@ -197,7 +201,7 @@ async function fill(nodes: Nodes, keys: number): Promise<void> {
  * cluster is idle except for bursts that each trigger a snapshot, so the gaps are those between
  * heartbeats during a snapshot.
  */
-async function gapP99(nodes: Nodes, isShort: boolean): Promise<number> {
+async function measureGapP99(nodes: Nodes, isShort: boolean): Promise<number> {
   const leader = await nodes.leader();
   const followers = nodes.cluster.nodes.filter((one) => one !== leader);
   const read = (): Promise<readonly ReadonlyMap<number, number>[]> =>

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { start, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const raftFailover: Scenario = {
@@ -10,13 +10,14 @@ export const raftFailover: Scenario = {
     'after kill -9 of the leader, the reference node recovers as fast as etcd with equal ' +
     'settings; a leadership transfer takes milliseconds',
   nightlyOnly: 'it measures speed, which a shared machine cannot check',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const json = path.join(results.path, 'figures.json');
     const args = ['src/dev/benchmarks/raft/failover-main.ts', '--json', json];
-    const run = await start([...args, ...(isShort ? ['--short', '--kills', '3'] : [])], { id })
-      .ended;
-    for (const line of run.stdout.trimEnd().split('\n')) say(line);
+    const run = await startProcess([...args, ...(isShort ? ['--short', '--kills', '3'] : [])], {
+      id,
+    }).ended;
+    for (const line of run.stdout.trimEnd().split('\n')) log(line);
     must(run.code === 0 || (isShort && run.code === 1), `exit ${run.code}: ${run.stderr}`);
     const { milliseconds } = JSON.parse(await readFile(json, 'utf8'));
     for (const [name, { kills, transfers, refused }] of Object.entries<{
@@ -32,6 +33,6 @@ export const raftFailover: Scenario = {
         `${name}: ${transfers.length} transfers; ${refused.join('; ')}`,
       );
     }
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
   },
 };

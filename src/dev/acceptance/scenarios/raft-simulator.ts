@@ -1,8 +1,8 @@
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The coverage counters that each feature of Raft must reach. */
-const PARTS = {
+const COUNTERS_BY_FEATURE = {
   membership: ['joint-committed', 'learner-caught-up', 'leader-removed-itself'],
   snapshots: ['snapshot-taken', 'snapshot-installed', 'segment-removed'],
   transfers: ['transfer-completed', 'transfer-aborted'],
@@ -15,8 +15,8 @@ export const raftSimulator: Scenario = {
   promise:
     'a thousand seeds with all features of Raft violate no invariant and reach every coverage ' +
     'counter; leases fail if clocks drift beyond their bound',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const where = ['--json', '--results-dir', results.path];
     const [count, simTime] = isShort ? [8, '30s'] : [1000, '120s'];
     const range = ['sim', '--seeds', `1..${count}`, '--sim-time', simTime];
@@ -28,17 +28,17 @@ export const raftSimulator: Scenario = {
     const coverage: Readonly<Record<string, number>> = found.coverage;
     must(Object.keys(coverage).length >= 40, 'coverage counters are missing');
     const zero: readonly string[] = found.neverMet;
-    say(
+    log(
       `${count} seeds, ${Math.round(found.simulatedNs / 1e9)} s simulated in ` +
         `${run.seconds.toFixed(0)} s, ${found.operations} operations; never met: ${zero.join(', ') || 'nothing'}`,
     );
-    for (const [part, counters] of Object.entries(PARTS)) {
+    for (const [part, counters] of Object.entries(COUNTERS_BY_FEATURE)) {
       for (const name of counters) {
         const seen = coverage[name];
         must(seen !== undefined, `there is no counter ${name}`);
         must(isShort || seen > 0, `${part}: ${name} was never met`);
       }
-      say(`${part}: ${counters.map((name) => `${name} ${coverage[name]}`).join(', ')}`);
+      log(`${part}: ${counters.map((name) => `${name} ${coverage[name]}`).join(', ')}`);
     }
     must(isShort || zero.length === 0, `never met: ${zero.join(', ')}`);
 
@@ -48,9 +48,9 @@ export const raftSimulator: Scenario = {
     );
     must(beyond.code === 1, `beyond the bound: exit ${beyond.code}: ${beyond.stdout}`);
     const { failure, seeds } = JSON.parse(beyond.stdout);
-    const { invariant, sentence } = failure.violation;
+    const { invariant, sentence: explanation } = failure.violation;
     const isLease = ['lease-exclusive', 'read-reflects-acknowledged', 'linearizability'];
     must(isLease.includes(invariant), `what broke beyond the bound is ${invariant}`);
-    say(`beyond the bound of drift, after ${seeds} seeds: ${invariant}: ${sentence}`);
+    log(`beyond the bound of drift, after ${seeds} seeds: ${invariant}: ${explanation}`);
   },
 };

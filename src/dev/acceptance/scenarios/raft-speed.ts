@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { start, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const raftSpeed: Scenario = {
@@ -10,13 +10,13 @@ export const raftSpeed: Scenario = {
     'at 64 connections the reference node batches at least 25 writes per fsync, and its ' +
     'linearizable reads reach three quarters of a bare server; it is also compared with etcd',
   nightlyOnly: 'it measures speed, which a shared machine cannot check',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const json = path.join(results.path, 'figures.json');
     const few = ['--short', '--connections', '64', '--operations', 'write,linearizable read'];
     const args = ['src/dev/benchmarks/raft/main.ts', '--json', json, ...(isShort ? few : [])];
-    const run = await start(args, { id }).ended;
-    for (const line of run.stdout.trimEnd().split('\n')) say(line);
+    const run = await startProcess(args, { id }).ended;
+    for (const line of run.stdout.trimEnd().split('\n')) log(line);
     // The short form tolerates a missed goal, because it shares the machine.
     must(run.code === 0 || (isShort && run.code === 1), `exit ${run.code}: ${run.stderr}`);
     const { measured } = JSON.parse(await readFile(json, 'utf8'));
@@ -24,6 +24,6 @@ export const raftSpeed: Scenario = {
     for (const { cell, gong } of measured) {
       must(gong.failures === 0, `${gong.failures} requests failed: ${JSON.stringify(cell)}`);
     }
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
   },
 };

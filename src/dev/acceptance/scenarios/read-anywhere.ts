@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gatesIn, gong, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const NODES = 5;
@@ -18,8 +18,8 @@ export const readAnywhere: Scenario = {
   promise:
     'reads from every node are linearizable for ten seeds of partitions, kills and pauses, ' +
     'and so are lease reads',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const base = ['run', '--nodes', String(NODES), '--nemesis', 'partition,kill,pause'];
     base.push('--read-from', 'any', '--results-dir', results.path, '--json');
     base.push(...(isShort ? ['--duration', '20s'] : ['--duration', '60s']));
@@ -29,17 +29,17 @@ export const readAnywhere: Scenario = {
         const ended = await gong(args, { id });
         must(
           ended.code === 0,
-          `${mode}, seed ${seed} ended with ${ended.code}\n${gatesIn(ended.stdout)}\n${ended.stderr}`,
+          `${mode}, seed ${seed} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
         );
-        await nothingLeft(id);
+        await assertNoProcessLeft(id);
         const { directory, verdict } = JSON.parse(ended.stdout);
-        const { asked, served } = await readsIn(directory);
-        must(asked.size === NODES, `only ${[...asked.keys()].join(', ')} received reads`);
+        const { received, served } = await countReads(directory);
+        must(received.size === NODES, `only ${[...received.keys()].join(', ')} received reads`);
         if (mode === 'linearizable') {
           must(served.size === NODES, `reads were served by ${[...served.keys()].join(', ')} only`);
         }
         const by = [...served.keys()].toSorted().map((node) => `${node} ${served.get(node)}`);
-        say(
+        log(
           `${mode}, seed ${seed}: ${verdict.keys.valid} keys linearizable, reads by ${by.join(', ')}`,
         );
       }
@@ -48,17 +48,17 @@ export const readAnywhere: Scenario = {
 };
 
 /** Counts the successful reads that each node received, and those that it served itself. */
-async function readsIn(directory: string): Promise<{
-  readonly asked: ReadonlyMap<string, number>;
+async function countReads(directory: string): Promise<{
+  readonly received: ReadonlyMap<string, number>;
   readonly served: ReadonlyMap<string, number>;
 }> {
   const text = await readFile(path.join(directory, 'history.jsonl'), 'utf8');
-  const [asked, served] = [new Map<string, number>(), new Map<string, number>()];
+  const [received, served] = [new Map<string, number>(), new Map<string, number>()];
   for (const line of text.split('\n').filter(Boolean)) {
     const { type, f, node, servedBy }: Line = JSON.parse(line);
     if (type !== 'ok' || f !== 'read') continue;
-    if (node !== undefined) asked.set(node, (asked.get(node) ?? 0) + 1);
+    if (node !== undefined) received.set(node, (received.get(node) ?? 0) + 1);
     if (servedBy !== undefined) served.set(servedBy, (served.get(servedBy) ?? 0) + 1);
   }
-  return { asked, served };
+  return { received, served };
 }

@@ -1,5 +1,5 @@
 import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { median } from '../../benchmarks/checker/measure.ts';
 
@@ -10,8 +10,8 @@ export const readModes: Scenario = {
   promise:
     'one table compares all read modes: only the mode stale returns stale reads, and lease ' +
     'reads at the leader are faster',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const args = 'stale --read-modes all --nodes 5 --nemesis partition:leader-minority --json';
     const { code, stdout, stderr } = await gong(
       [...args.split(' '), '--duration', isShort ? '12s' : '20s', '--results-dir', results.path],
@@ -20,14 +20,14 @@ export const readModes: Scenario = {
     must(code === 0, `ended with ${code}\n${stderr}`);
     const document = JSON.parse(stdout) as { readonly readModes: readonly ReadModeResult[] };
     for (const { readMode, reads, stale, staleMaxNs, readP50Ns } of document.readModes) {
-      say(
+      log(
         `${readMode}: ${stale} of ${reads} reads stale, by ${staleMaxNs} ns; p50 ${readP50Ns} ns`,
       );
       must(reads > 0, `no read was measured in the mode ${readMode}`);
       must(stale > 0 === (readMode === 'stale'), `${stale} stale reads in the mode ${readMode}`);
     }
     must(document.readModes.length === 3, 'not every mode was run');
-    if (!isShort) await compareAtLeader(id, results.path, say);
+    if (!isShort) await compareAtLeader(id, results.path, log);
   },
 };
 

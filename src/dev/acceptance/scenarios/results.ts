@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { validateXML } from 'xmllint-wasm';
-import { type Ended, gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { type ProcessResult, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const SCHEMAS = ['jenkins-junit.xsd', 'junit-ant.xsd'];
@@ -15,12 +15,12 @@ export const results: Scenario = {
     'junit.xml is valid, the summary and the GitHub annotations describe a failure, and gong ' +
     'report regenerates all reports',
   async run(context) {
-    await using place = await temporary();
-    const run = new Runs(context, place.path);
+    await using directory = await createTempDirectory();
+    const run = new GitHubRuns(context, directory.path);
     const passed = await run.gong('passing', ['--duration', '8s']);
     must(passed.code === 0, `the passing run ended with ${passed.code}\n${passed.stderr}`);
-    const said = `${passed.stdout}${passed.stderr}`;
-    must(!/^::/m.test(said), `a passing run has annotations:\n${said}`);
+    const output = `${passed.stdout}${passed.stderr}`;
+    must(!/^::/m.test(output), `a passing run has annotations:\n${output}`);
     await run.checkFiles('a passing run');
 
     const stale = ['--read-mode', 'stale', '--nemesis', 'partition:leader-minority'];
@@ -36,7 +36,7 @@ export const results: Scenario = {
     ]) {
       must(pattern.test(annotation), `the annotation lacks ${pattern}: ${annotation}`);
     }
-    context.say(annotation.slice(0, 120));
+    context.log(annotation.slice(0, 120));
     await run.checkFiles('a failing run');
     must(/<failure /.test(run.read('junit.xml')), 'junit.xml has no failure');
     await run.checkKnown(failed);
@@ -45,26 +45,26 @@ export const results: Scenario = {
 };
 
 /** Performs runs into one results directory, in the environment of a GitHub job. */
-class Runs {
+class GitHubRuns {
   readonly #context: ScenarioContext;
-  readonly #place: string;
+  readonly #directory: string;
   readonly #results: string;
 
-  constructor(context: ScenarioContext, place: string) {
+  constructor(context: ScenarioContext, directory: string) {
     this.#context = context;
-    this.#place = place;
-    this.#results = path.join(place, 'results');
+    this.#directory = directory;
+    this.#results = path.join(directory, 'results');
   }
 
-  async gong(name: string, args: readonly string[]): Promise<Ended> {
-    const summary = path.join(this.#place, `${name}-summary.md`);
-    const ended = await gong(['run', ...args, ...UNHURRIED, '--results-dir', this.#results], {
+  async gong(name: string, args: readonly string[]): Promise<ProcessResult> {
+    const summary = path.join(this.#directory, `${name}-summary.md`);
+    const ended = await gong(['run', ...args, ...LOW_RATE_FLAGS, '--results-dir', this.#results], {
       id: this.#context.id,
       env: { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary },
     });
-    const told = readFileSync(summary, 'utf8');
-    must(told === this.read('summary.md'), 'the job summary is not summary.md');
-    must(told.length < GITHUB_SUMMARY_BYTES_MAX, 'the job summary is too large');
+    const jobSummary = readFileSync(summary, 'utf8');
+    must(jobSummary === this.read('summary.md'), 'the job summary is not summary.md');
+    must(jobSummary.length < GITHUB_SUMMARY_BYTES_MAX, 'the job summary is too large');
     must(!ended.stdout.includes('\u001B'), 'escape sequences where there is no terminal');
     return ended;
   }
@@ -87,7 +87,7 @@ class Runs {
     const rows = this.read('ops.csv').trimEnd().split('\n').length - 1;
     must(rows === operations, `${rows} rows in ops.csv for ${operations} operations`);
     const first = this.#derivedIn(this.latest);
-    const moved = path.join(this.#place, 'moved');
+    const moved = path.join(this.#directory, 'moved');
     await cp(this.latest, moved, { recursive: true, dereference: true });
     for (const directory of [this.latest, moved]) {
       for (const file of DERIVED) await rm(path.join(directory, file));
@@ -101,7 +101,7 @@ class Runs {
       }
     }
     await rm(moved, { recursive: true });
-    this.#context.say(`${name}: ${[...first.keys()].join(', ')} made again, byte for byte`);
+    this.#context.log(`${name}: ${[...first.keys()].join(', ')} made again, byte for byte`);
   }
 
   async #checkSchema(): Promise<void> {
@@ -127,15 +127,15 @@ class Runs {
   /**
    * Checks the failing run against a known failure that is valid, expired, or for another workload.
    */
-  async checkKnown(failed: Ended): Promise<void> {
+  async checkKnown(failed: ProcessResult): Promise<void> {
     const entry = {
       target: 'raft',
       workload: 'register',
       check: 'linearizable',
       reason: 'stale reads were asked for',
     };
-    const file = path.join(this.#place, 'known.json');
-    for (const [expires, workload, code, says] of [
+    const file = path.join(this.#directory, 'known.json');
+    for (const [expires, workload, code, pattern] of [
       ['2999-12-31', 'register', 0, /2999-12-31.*stale reads were asked for/],
       ['2001-01-01', 'register', 1, /expired.*2001-01-01/],
       ['2999-12-31', 'other', 1, /other targets or workloads/],
@@ -144,7 +144,7 @@ class Runs {
       const args = ['check', this.latest, '--expect', file];
       const ended = await gong(args, { id: this.#context.id });
       must(ended.code === code, `exit ${ended.code} with ${expires} ${workload}\n${ended.stdout}`);
-      must(says.test(ended.stdout), `the output does not match ${says}\n${ended.stdout}`);
+      must(pattern.test(ended.stdout), `the output does not match ${pattern}\n${ended.stdout}`);
       must(ended.stdout.includes('NOT LINEARIZABLE'), 'the verdict was hidden');
     }
     must(failed.stdout.includes('NOT LINEARIZABLE'), 'the run itself did not say so');
@@ -156,7 +156,7 @@ class Runs {
       `the output does not name the unused entry:\n${gone.stdout}`,
     );
     must(/^::warning /m.test(gone.stdout), 'no warning that it was not seen');
-    this.#context.say(
+    this.#context.log(
       'a known violation exits 0 and says so, an expired one 1, a vanished one warns',
     );
   }
@@ -169,6 +169,6 @@ class Runs {
     const exits = list.runs.map((run: { readonly exit: number }) => run.exit);
     must(exits.join() === '0,1,0', `exits ${exits.join()}, newest first`);
     must(text.trimEnd().split('\n').length === 4, `not three rows:\n${text}`);
-    this.#context.say('gong ls lists them, the newest first');
+    this.#context.log('gong ls lists them, the newest first');
   }
 }

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, temporary } from '../gong.ts';
-import { nothingLeft } from '../processes.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const seeds: Scenario = {
   name: 'seeds',
   promise: 'ten seeds of partitions and kills pass, each with an election that a fault caused',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       const args = ['run', '--nodes', '5', '--nemesis', 'partition,kill', '--seed', String(seed)];
       args.push('--duration', isShort ? '15s' : '30s', '--results-dir', results.path, '--json');
@@ -28,8 +28,8 @@ export const seeds: Scenario = {
         JSON.stringify(manifest.plan) === JSON.stringify(plan.plan),
         `seed ${seed} gave another plan the second time`,
       );
-      await nothingLeft(id);
-      say(
+      await assertNoProcessLeft(id);
+      log(
         `seed ${seed}: ${result.statistics.operations.ok} ok, ${result.faults.length} faults, ` +
           `${elections.length} with an election, ${result.verdict.keys.valid} keys linearizable`,
       );

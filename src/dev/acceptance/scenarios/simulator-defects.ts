@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const WALL_SECONDS_MAX = 60;
@@ -13,7 +13,7 @@ const SHORT = { schedules: 10, faults: 15 };
 /** Every eighth row is replayed from its seed, and its trace is checked. */
 const EVERY_REPLAYED = 8;
 /** The short form searches only for this defect. A unit test replays the corpus for all defects. */
-const SOME = ['stale-leader-read'];
+const SHORT_FORM_DEFECTS = ['stale-leader-read'];
 
 interface Size {
   readonly faults: number;
@@ -38,21 +38,22 @@ export const simulatorDefects: Scenario = {
     'the simulator finds each planted bug within a minute and shrinks its schedule to a ' +
     'quarter; without a bug it finds nothing',
   async run(context) {
-    const { isShort, id, say } = context;
-    await using results = await temporary();
+    const { isShort, id, log } = context;
+    await using results = await createTempDirectory();
     const where = ['--results-dir', results.path];
-    if (isShort) for (const defect of SOME) await mustFind(defect, '1..500', where, context);
+    if (isShort)
+      for (const defect of SHORT_FORM_DEFECTS) await mustFind(defect, '1..500', where, context);
     else await mustFindAll(where, context);
     const duration = isShort ? '5s' : '600s';
     const clean = await gong(['sim', '--duration', duration, '--json', ...where], { id });
     must(clean.code === 0, `without a defect: exit ${clean.code}: ${clean.stdout}${clean.stderr}`);
     const { seeds, simulatedNs } = JSON.parse(clean.stdout);
-    say(`without one, ${seeds} seeds, ${Math.round(simulatedNs / 1e9)} s simulated: nothing`);
+    log(`without one, ${seeds} seeds, ${Math.round(simulatedNs / 1e9)} s simulated: nothing`);
   },
 };
 
 async function mustFindAll(where: readonly string[], context: ScenarioContext): Promise<void> {
-  const { id, say } = context;
+  const { id, log } = context;
   const all = await gong(['sim', '--defects', '--json', ...where], { id });
   must(all.code === 0, `exit ${all.code}: ${all.stdout}${all.stderr}`);
   const rows: readonly Row[] = all.stdout
@@ -65,8 +66,8 @@ async function mustFindAll(where: readonly string[], context: ScenarioContext): 
     must(wallNs < WALL_SECONDS_MAX * 1e9, `${defect} took ${wallNs / 1e9} s`);
     // A liveness violation must wait for its time bound, so its schedule cannot become small.
     if (!invariant.startsWith('liveness')) mustBeSmall(defect, before, after);
-    say(
-      `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${sizes(before, after)}`,
+    log(
+      `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${formatSizes(before, after)}`,
     );
   }
   const short = rows.filter(({ after }) => after.faults < SHORT.faults);
@@ -84,7 +85,7 @@ async function mustFind(
   defect: string,
   seeds: string,
   where: readonly string[],
-  { id, say }: ScenarioContext,
+  { id, log }: ScenarioContext,
 ): Promise<void> {
   const which = seeds.includes('..') ? ['--seeds', seeds] : ['--seed', seeds];
   const run = await gong(['sim', '--defect', defect, ...which, '--json', ...where], { id });
@@ -103,7 +104,7 @@ async function mustFind(
     trace.trimEnd().includes(`VIOLATION of ${invariant}`),
     'the trace does not show the violation',
   );
-  say(`${defect}: ${invariant} again, in a schedule of ${sizes(before, after)}`);
+  log(`${defect}: ${invariant} again, in a schedule of ${formatSizes(before, after)}`);
 }
 
 function mustBeSmall(defect: string, before: Size, after: Size): void {
@@ -117,7 +118,7 @@ function mustBeSmall(defect: string, before: Size, after: Size): void {
   must(schedule <= SHARE_MAX, `${defect}: ${schedule} of its schedule is left`);
 }
 
-function sizes(before: Size, after: Size): string {
+function formatSizes(before: Size, after: Size): string {
   return (
     `${before.events} events, ${before.faults} faults, ${before.operations} operations -> ` +
     `${after.events}, ${after.faults}, ${after.operations}`

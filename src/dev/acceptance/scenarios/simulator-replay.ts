@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, temporary } from '../gong.ts';
-import { tracedOnThread } from '../../../sim/search/testing/traced-on-thread.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { traceOnThread } from '../../../sim/search/testing/traced-on-thread.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const SIM_SECONDS = 20;
@@ -11,8 +11,8 @@ export const simulatorReplay: Scenario = {
   promise:
     'a seed gives the same trace, byte for byte, in any process and with any number of threads',
   nightlyOnly: 'the determinism tests of the simulator make the same checks',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const seeds = isShort ? ['3'] : Array.from({ length: 20 }, (_, i) => String(i + 1));
     const trace = async (seed: string, name: string, level: string): Promise<Buffer> => {
       const file = path.join(results.path, name);
@@ -38,7 +38,7 @@ export const simulatorReplay: Scenario = {
       must(first.equals(second), `seed ${seed} gave two traces`);
       bytes += first.length;
       const constraints = { simTimeNs: SIM_SECONDS * 1e9 };
-      const there = await Promise.all([1, 2].map(() => tracedOnThread(seed, constraints)));
+      const there = await Promise.all([1, 2].map(() => traceOnThread(seed, constraints)));
       for (const trace of there) {
         must(
           first.equals(Buffer.from(trace)),
@@ -46,7 +46,7 @@ export const simulatorReplay: Scenario = {
         );
       }
     }
-    say(`${seeds.length} seeds traced twice, and on two threads at once: the same ${bytes} bytes`);
+    log(`${seeds.length} seeds traced twice, and on two threads at once: the same ${bytes} bytes`);
     const count = isShort ? 4 : 12;
     const many = async (threads: string): Promise<string> => {
       const args = ['--seeds', `1..${count}`, '--sim-time', '20s', '--threads', threads, '--json'];
@@ -58,6 +58,6 @@ export const simulatorReplay: Scenario = {
     };
     const [one, two] = [await many('1'), await many('2')];
     must(one === two, `one thread: ${one}; two: ${two}`);
-    say(`${count} seeds on one thread and on two: digest ${JSON.parse(one).digest}`);
+    log(`${count} seeds on one thread and on two: digest ${JSON.parse(one).digest}`);
   },
 };

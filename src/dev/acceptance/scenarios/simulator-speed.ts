@@ -1,4 +1,4 @@
-import { start } from '../gong.ts';
+import { startProcess } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The minimum of simulated seconds per CPU second for five nodes. The goal is 300. */
@@ -12,16 +12,16 @@ export const simulatorSpeed: Scenario = {
     'five nodes with faults, invariants and checker simulate 150 seconds per CPU second, and ' +
     'two cores are 1.6 times as fast',
   nightlyOnly: 'it measures speed, which a shared machine cannot check',
-  async run({ isShort, id, say }) {
+  async run({ isShort, id, log }) {
     // `npm run bench:sim` and `gong.mjs` use the same flag.
     const flags = ['--no-concurrent-recompilation'];
     const few = isShort ? ['--short', '--nodes', '5', '--seconds', '5'] : [];
     const args = [...flags, 'src/dev/benchmarks/sim/main.ts', '--json', ...few];
-    const run = await start(args, { id }).ended;
+    const run = await startProcess(args, { id }).ended;
     must(run.code === 0, `exit ${run.code}: ${run.stderr}`);
     const { rows, threads } = JSON.parse(run.stdout);
-    for (const row of rows) say(JSON.stringify(row));
-    say(JSON.stringify(threads));
+    for (const row of rows) log(JSON.stringify(row));
+    log(JSON.stringify(threads));
     const five = rows.find(({ nodes }: { nodes: number }) => nodes === 5);
     // The short form shares the machine, so it does not check times.
     if (isShort) return;

@@ -1,12 +1,12 @@
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const simulator: Scenario = {
   name: 'simulator',
   promise: '500 seeds of simulated faults violate no invariant and reach every coverage counter',
   nightlyOnly: 'raft-simulator makes the same checks',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const [seeds, simTime] = isShort ? ['1..12', '30s'] : ['1..500', '120s'];
     const run = await gong(
       ['sim', '--seeds', seeds, '--sim-time', simTime, '--nodes', '5', '--json'].concat([
@@ -24,12 +24,12 @@ export const simulator: Scenario = {
     const zero: readonly string[] = found.neverMet;
     if (!isShort) must(zero.length === 0, `never met: ${zero.join(', ')}`);
     const seconds = found.simulatedNs / 1e9;
-    say(
+    log(
       `${found.seeds} seeds, ${Math.round(seconds)} s simulated in ${run.seconds.toFixed(0)} s ` +
         `(${Math.round(found.simulatedNs / found.cpuNs)} per CPU second), ${found.operations} operations`,
     );
-    say(`${counters.length - zero.length} of ${counters.length} coverage counters met`);
+    log(`${counters.length - zero.length} of ${counters.length} coverage counters met`);
     const rare = counters.toSorted(([, a], [, b]) => a - b).slice(0, 5);
-    say(`rarest: ${rare.map(([name, count]) => `${name} ${count}`).join(', ')}`);
+    log(`rarest: ${rare.map(([name, count]) => `${name} ${count}`).join(', ')}`);
   },
 };

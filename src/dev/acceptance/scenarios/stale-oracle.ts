@@ -5,13 +5,13 @@ import type { Scenario } from '../scenario.ts';
 export const staleOracle: Scenario = {
   name: 'stale-oracle',
   promise: 'session guarantees, Δ and k agree with a brute-force oracle and with the checker',
-  run({ isShort, say }) {
+  run({ isShort, log }) {
     const histories = isShort ? 2_000 : 30_000;
     const counts = crossCheck(histories);
-    say(`${histories} random histories, no disagreement`);
+    log(`${histories} random histories, no disagreement`);
     for (const label of [...counts.keys()].sort()) {
       const count = counts.get(label) ?? 0;
-      say(`${label}: ${count} (${((100 * count) / histories).toFixed(1)} %)`);
+      log(`${label}: ${count} (${((100 * count) / histories).toFixed(1)} %)`);
     }
     return Promise.resolve();
   },

@@ -1,4 +1,4 @@
-import { type Ended, gong, temporary } from '../gong.ts';
+import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const HALF_A_SECOND_NS = 500_000_000;
@@ -8,15 +8,15 @@ export const staleRead: Scenario = {
   promise:
     'stale reads from a leader in a minority partition are found and explained, five times of five',
   nightlyOnly: 'results and stop-on-violation perform the same run',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
       const args = 'run --nodes 5 --read-mode stale --nemesis partition:leader-minority --json';
       const ended = await gong(
         [...args.split(' '), '--duration', isShort ? '15s' : '30s', '--results-dir', results.path],
         { id },
       );
-      for (const line of staleReadsAtTheCut(ended, isShort)) say(line);
+      for (const line of checkMinorityStaleRead(ended, isShort)) log(line);
     }
   },
 };
@@ -27,8 +27,8 @@ export const staleRead: Scenario = {
  *
  * @param isShort - accepts any staleness, because the partition may heal soon after the election
  */
-export function staleReadsAtTheCut(
-  { code, stdout, stderr }: Ended,
+export function checkMinorityStaleRead(
+  { code, stdout, stderr }: ProcessResult,
   isShort: boolean,
 ): readonly string[] {
   must(code === 1, `ended with ${code}\n${stderr}`);

@@ -4,7 +4,7 @@ import { checkKey, MODELS, type Operation, partition, Table } from '../../../../
 import { readHistory } from '../../../analysis/histories/read.ts';
 import { defined } from '../../../lib/assert.ts';
 import { runPaths } from '../../../results/paths.ts';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const LIMIT_S = 15;
@@ -12,8 +12,8 @@ const LIMIT_S = 15;
 export const stopOnViolation: Scenario = {
   name: 'stop-on-violation',
   promise: `with --stop-on-violation gong ends within ${LIMIT_S} s of the first violation, with 1`,
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
       const args = 'run --nodes 5 --read-mode stale --nemesis partition:leader-minority --json';
       const more = ['--stop-on-violation', '--duration', '2m', '--results-dir', results.path];
@@ -40,7 +40,7 @@ export const stopOnViolation: Scenario = {
         JSON.parse(again.stdout).keys.invalid === verdict.keys.invalid,
         'gong check counts other keys as invalid',
       );
-      say(`ended ${seconds.toFixed(1)} s after the first violation, at ${endedEarly.atNs / 1e9} s`);
+      log(`ended ${seconds.toFixed(1)} s after the first violation, at ${endedEarly.atNs / 1e9} s`);
     }
   },
 };
@@ -53,27 +53,27 @@ export const stopOnViolation: Scenario = {
 async function firstViolationNs(history: string): Promise<number> {
   const { columns } = await readHistory(history);
   const parts = [...partition(new Table(columns).operations()).values()];
-  const times = parts.filter((part) => !isLinearizable(part)).map(firstBeyondNs);
+  const times = parts.filter((part) => !isLinearizable(part)).map(findViolationTimeNs);
   must(times.length > 0, 'no key has a violation');
   return Math.min(...times);
 }
 
 /** @param part - the operations of one key, which are not linearizable */
-function firstBeyondNs(part: readonly Operation[]): number {
+function findViolationTimeNs(part: readonly Operation[]): number {
   const completed = part.filter(({ outcome }) => outcome === 'ok');
   const ends = completed.toSorted((a, b) => a.return - b.return);
   // Binary search is valid because further completions cannot repair a violation.
   let [first, last] = [0, ends.length - 1];
   while (first < last) {
     const middle = (first + last) >>> 1;
-    if (isLinearizable(until(part, ends[middle]?.return ?? Infinity))) first = middle + 1;
+    if (isLinearizable(truncateHistory(part, ends[middle]?.return ?? Infinity))) first = middle + 1;
     else last = middle;
   }
   return ends[first]?.returnTime ?? Infinity;
 }
 
 /** Returns the history as it was known after the event at this position. */
-function until(part: readonly Operation[], position: number): readonly Operation[] {
+function truncateHistory(part: readonly Operation[], position: number): readonly Operation[] {
   const unknown = { outcome: 'info', output: null, applied: true } as const;
   return part
     .filter(({ invoke }) => invoke < position)

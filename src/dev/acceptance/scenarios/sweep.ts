@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { DOOR, gong, start, temporary } from '../gong.ts';
-import { nothingLeft, until } from '../processes.ts';
+import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
+import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const RUNS = ['--nodes', '3', '--duration', '2s', '--rate', '100/s', '--repeat', '1'];
@@ -10,8 +10,8 @@ export const sweep: Scenario = {
   name: 'sweep',
   promise:
     'a sweep resumes after Ctrl-C and kill -9; merged shards have the same combinations as one sweep',
-  async run({ isShort, id, say }) {
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
     const settings = isShort
       ? ['--set', 'raft.fsync=always,interval']
       : ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];
@@ -20,26 +20,28 @@ export const sweep: Scenario = {
     };
     const count = isShort ? 2 : 4;
 
-    const first = start([DOOR, ...args('whole')], { id });
-    await until('the first run to end', 120_000, () => first.said().includes(`1/${count}`));
+    const first = startProcess([GONG_PROGRAM, ...args('whole')], { id });
+    await waitUntil('the first run to end', 120_000, () =>
+      first.stderrSoFar().includes(`1/${count}`),
+    );
     first.child.kill('SIGINT');
     const { code, stderr } = await first.ended;
     must(code === 130, `Ctrl-C ended it with ${code}\n${stderr}`);
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
 
-    const second = start([DOOR, ...args('whole')], { id });
-    await until('the sweep to resume', 60_000, () =>
-      second.said().includes('1 of them done before'),
+    const second = startProcess([GONG_PROGRAM, ...args('whole')], { id });
+    await waitUntil('the sweep to resume', 60_000, () =>
+      second.stderrSoFar().includes('1 of them done before'),
     );
     second.child.kill('SIGKILL');
     await second.ended;
-    await nothingLeft(id);
+    await assertNoProcessLeft(id);
 
     const third = await gong(args('whole'), { id });
     must(third.code === 0, `the last part ended with ${third.code}\n${third.stderr}`);
     must(third.stderr.includes('1 of them done before'), third.stderr);
-    const whole = await cellsIn(path.join(results.path, 'whole'));
-    say(`${whole.length} cells after Ctrl-C and kill -9`);
+    const whole = await readCombinations(path.join(results.path, 'whole'));
+    log(`${whole.length} cells after Ctrl-C and kill -9`);
     must(whole.length === count, `cells: ${whole.join('; ')}`);
 
     const shards: string[] = [];
@@ -47,28 +49,28 @@ export const sweep: Scenario = {
       const folder = shard.replace('/', '-of-');
       const part = await gong([...args(folder), '--shard', shard], { id });
       must(part.code === 0, `shard ${shard} ended with ${part.code}\n${part.stderr}`);
-      shards.push(await sweepIn(path.join(results.path, folder)));
+      shards.push(await findSweepDirectory(path.join(results.path, folder)));
     }
     const merged = path.join(results.path, 'merged');
-    const { code: ofMerge, stderr: said } = await gong(
+    const { code: ofMerge, stderr: mergeErrors } = await gong(
       ['merge', ...shards, '--results-dir', merged],
       { id },
     );
-    must(ofMerge === 0, `gong merge ended with ${ofMerge}\n${said}`);
-    const cells = await cellsIn(merged);
-    must(cells.join() === whole.join(), `merged are ${cells.join('; ')}`);
-    say(`merged shards hold the same: ${cells.join('; ')}`);
+    must(ofMerge === 0, `gong merge ended with ${ofMerge}\n${mergeErrors}`);
+    const combinations = await readCombinations(merged);
+    must(combinations.join() === whole.join(), `merged are ${combinations.join('; ')}`);
+    log(`merged shards hold the same: ${combinations.join('; ')}`);
   },
 };
 
-async function sweepIn(results: string): Promise<string> {
+async function findSweepDirectory(results: string): Promise<string> {
   const [name = ''] = await readdir(path.join(results, 'sweep'));
   return path.join(results, 'sweep', name);
 }
 
 /** Reads the settings of each run from `runs.csv`, without the measurements. */
-async function cellsIn(results: string): Promise<readonly string[]> {
-  const csv = await readFile(path.join(await sweepIn(results), 'runs.csv'), 'utf8');
+async function readCombinations(results: string): Promise<readonly string[]> {
+  const csv = await readFile(path.join(await findSweepDirectory(results), 'runs.csv'), 'utf8');
   const [header = '', ...rows] = csv.trimEnd().split('\n');
   const until = header.split(',').indexOf('started_at');
   return rows.map((row) => row.split(',').slice(0, until).join(' '));

@@ -1,5 +1,5 @@
 import { isPresent } from '../../testing/needs.ts';
-import { gatesIn, gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { formatGateFailures, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { CASES } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
@@ -14,14 +14,14 @@ export const systems: Scenario = {
     'known anomalies of real systems are found within a minute, five times of five; their ' +
     'guarantees hold for ten seeds',
   isQuiet: true,
-  async run({ isShort, id, say }) {
-    for (const need of isShort ? SHORT : []) if (!(await isPresent(need, say))) return;
+  async run({ isShort, id, log }) {
+    for (const need of isShort ? SHORT : []) if (!(await isPresent(need, log))) return;
     const cases = CASES.filter(
       ({ target, finding }) =>
         !isShort || (finding !== undefined && SHORT.some((one) => one === target)),
     );
-    const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, say });
-    const unexpected = trials.filter(({ surprise }) => surprise !== undefined);
+    const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, log });
+    const unexpected = trials.filter(({ mismatch }) => mismatch !== undefined);
     must(unexpected.length === 0, `${unexpected.length} runs ended differently than expected`);
   },
 };
@@ -43,16 +43,16 @@ export const systemsDocker: Scenario = {
   promise:
     'etcd, Consul, Redis and PostgreSQL run in containers, with the same verdicts as outside',
   isQuiet: true,
-  async run({ isShort, id, say }) {
-    if (!(await isPresent('docker', say))) return;
-    await using results = await temporary();
+  async run({ isShort, id, log }) {
+    if (!(await isPresent('docker', log))) return;
+    await using results = await createTempDirectory();
     for (const [flags, exit] of isShort ? IN_CONTAINERS.slice(0, 1) : IN_CONTAINERS) {
-      const words = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');
-      const args = [...words, ...UNHURRIED, '--results-dir', results.path];
+      const flagArgs = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');
+      const args = [...flagArgs, ...LOW_RATE_FLAGS, '--results-dir', results.path];
       const { code, stdout, stderr } = await gong(args, { id });
-      must(code === exit, `${flags} ended with ${code}\n${gatesIn(stdout)}\n${stderr}`);
+      must(code === exit, `${flags} ended with ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
       const { completed, stale } = JSON.parse(stdout).verdict;
-      say(`${flags}: exit ${code}, ${completed} operations, ${stale.total} stale reads`);
+      log(`${flags}: exit ${code}, ${completed} operations, ${stale.total} stale reads`);
     }
   },
 };

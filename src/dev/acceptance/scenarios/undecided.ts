@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, temporary } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The budget for one history. Process startup and reading are not part of it. */
@@ -30,7 +30,7 @@ function subsetSums(key: string): readonly object[] {
 }
 
 /** Builds a counter that loses an acknowledged add. */
-function lost(key: string): readonly object[] {
+function lostAdd(key: string): readonly object[] {
   const add = { process: 2000, f: 'add', key, value: 5 };
   const read = { process: 2000, f: 'read', key };
   return [
@@ -45,8 +45,8 @@ export const undecided: Scenario = {
   name: 'undecided',
   promise:
     'an intractable history ends as unknown within its budget, and does not mask a violation on another key',
-  async run({ id, say }) {
-    await using directory = await temporary();
+  async run({ id, log }) {
+    await using directory = await createTempDirectory();
     const check = async (name: string, events: readonly object[], flags: readonly string[]) => {
       const file = path.join(directory.path, name);
       const lines = events.map((event, index) => JSON.stringify({ index, time: index, ...event }));
@@ -65,13 +65,13 @@ export const undecided: Scenario = {
     must(typeof known.engine === 'string', 'the engine is named');
     must(known.completions === 2, `${known.completions} completions`);
     must(known.completionsProven === 1, `${known.completionsProven} completions proven`);
-    say(`unknown after ${hard.seconds.toFixed(1)} s: ${JSON.stringify(known)}`);
+    log(`unknown after ${hard.seconds.toFixed(1)} s: ${JSON.stringify(known)}`);
 
     const text = await check('hard.jsonl', subsetSums('a'), []);
     must(text.code === 2 && text.stdout.includes('1 of 2'), `it says: ${text.stdout}`);
-    say(text.stdout.trimEnd().split('\n').at(-1) ?? '');
+    log(text.stdout.trimEnd().split('\n').at(-1) ?? '');
 
-    const both = await check('both.jsonl', [...subsetSums('a'), ...lost('b')], ['--json']);
+    const both = await check('both.jsonl', [...subsetSums('a'), ...lostAdd('b')], ['--json']);
     must(both.code === 1, `exit ${both.code} with a violation beside it`);
     const mixed = JSON.parse(both.stdout);
     must(mixed.valid === false && mixed.keys.unknown === 1, `it is ${mixed.valid}`);
@@ -79,6 +79,6 @@ export const undecided: Scenario = {
       mixed.failures[0]?.key === 'b' && mixed.unknown[0]?.key === 'a',
       'the result does not list both keys',
     );
-    say(`with a violation beside it: exit 1, ${mixed.failures[0].sentence}`);
+    log(`with a violation beside it: exit 1, ${mixed.failures[0].sentence}`);
   },
 };

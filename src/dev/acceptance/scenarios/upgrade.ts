@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { formatDuration } from '../../../lib/duration.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { gatesIn, gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { formatGateFailures, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const RELEASED = 'c8fea27';
@@ -15,22 +15,22 @@ export const upgrade: Scenario = {
     'versions',
   isQuiet: true,
   async run(context) {
-    const { isShort, say } = context;
+    const { isShort, log } = context;
     const faults = isShort
-      ? `--nemesis rolling:upgrade --nodes 3 --duration 8s --nemesis-interval 3s ${UNHURRIED.join(' ')}`
+      ? `--nemesis rolling:upgrade --nodes 3 --duration 8s --nemesis-interval 3s ${LOW_RATE_FLAGS.join(' ')}`
       : '--nemesis rolling:upgrade,partition --duration 60s';
-    if (await isPresent('etcd', say)) {
+    if (await isPresent('etcd', log)) {
       for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
-        await staysClean(`--target etcd --from 3.4 --to 3.5 ${faults} --seed ${seed}`, context);
+        await checkUpgrade(`--target etcd --from 3.4 --to 3.5 ${faults} --seed ${seed}`, context);
       }
     }
     if (spawnSync('git', ['cat-file', '-e', RELEASED], { cwd: ROOT }).status !== 0) {
-      return say(`SKIPPED raft, since this clone does not have the commit ${RELEASED}`);
+      return log(`SKIPPED raft, since this clone does not have the commit ${RELEASED}`);
     }
     const raft = `--from ${RELEASED} --to HEAD ${faults}`;
     // The keys of `churn` last for the whole run, and the final reads query every node for all of
     // them.
-    await staysClean(`${raft} --workload churn`, context);
+    await checkUpgrade(`${raft} --workload churn`, context);
     if (isShort) return;
     const { verdict } = await run(`${raft} --read-mode stale --duration 25s`, 1, context);
     const failures = verdict?.failures ?? [];
@@ -38,28 +38,28 @@ export const upgrade: Scenario = {
       failures.length > 0 && failures.every(({ versions = [] }) => versions.length > 0),
       'a violation does not name its versions',
     );
-    say(`with stale reads: ${failures.at(-1)?.sentence}`);
+    log(`with stale reads: ${failures.at(-1)?.sentence}`);
   },
 };
 
-async function run(words: string, exit: number, { id }: ScenarioContext): Promise<RunJson> {
-  await using results = await temporary();
-  const args = ['run', ...words.split(' '), '--results-dir', results.path, '--json', '--no-html'];
+async function run(flags: string, exit: number, { id }: ScenarioContext): Promise<RunJson> {
+  await using results = await createTempDirectory();
+  const args = ['run', ...flags.split(' '), '--results-dir', results.path, '--json', '--no-html'];
   const { code, stdout, stderr } = await gong(args, { id });
-  must(code === exit, `${words} ended with ${code}\n${gatesIn(stdout)}\n${stderr}`);
+  must(code === exit, `${flags} ended with ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
   return JSON.parse(stdout);
 }
 
-async function staysClean(words: string, context: ScenarioContext): Promise<void> {
-  const { target, seed, nodes, faults, verdict, statistics } = await run(words, 0, context);
+async function checkUpgrade(flags: string, context: ScenarioContext): Promise<void> {
+  const { target, seed, nodes, faults, verdict, statistics } = await run(flags, 0, context);
   const changes = faults
     .flatMap((fault) => (fault.outcome === 'injected' ? (fault.seen ?? []) : []))
-    .flatMap((look) => (look.type === 'restart' ? (look.version ?? []) : []));
+    .flatMap((observation) => (observation.type === 'restart' ? (observation.version ?? []) : []));
   const [change] = changes;
   must(change !== undefined && changes.length === nodes, `${changes.length} nodes were upgraded`);
   const gapNs = statistics?.unavailabilityWindows.all.longest.durationNs;
   must(gapNs !== undefined, 'the result lacks the longest unavailability');
-  context.say(
+  context.log(
     `${target}, seed ${seed}: ${nodes} nodes from ${change.reportedBefore ?? change.before} to ` +
       `${change.reportedAfter ?? change.after}, ${verdict?.completed} operations linearizable, ` +
       `longest gap without service ${formatDuration(gapNs)}`,

@@ -1,9 +1,9 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { isPresent } from '../../testing/needs.ts';
-import { gatesIn, gong, ROOT, temporary } from '../gong.ts';
+import { formatGateFailures, gong, ROOT, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
-import { sideBySide } from '../side-by-side.ts';
+import { runConcurrently } from '../concurrency.ts';
 
 const CLUSTERS = ['local', 'docker'];
 const NEMESES = ['none', 'partition', 'kill', 'pause'];
@@ -11,7 +11,7 @@ const NEMESES = ['none', 'partition', 'kill', 'pause'];
 const LOAD = ['--nodes', '3', '--duration', '9s', '--nemesis-interval', '3s'];
 const AT_ONCE = 2;
 
-interface Listed {
+interface WorkloadJson {
   readonly name: string;
   readonly targets: readonly string[];
 }
@@ -28,17 +28,17 @@ export const workloads: Scenario = {
   // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
   async run(context) {
-    const { isShort, id, say } = context;
+    const { isShort, id, log } = context;
     const listed = await gong(['workloads', '--json'], { id });
-    const { workloads: all }: { workloads: readonly Listed[] } = JSON.parse(listed.stdout);
+    const { workloads: all }: { workloads: readonly WorkloadJson[] } = JSON.parse(listed.stdout);
     const names = all.filter(({ targets }) => targets.includes('raft')).map(({ name }) => name);
     must(names.length > 0, 'no workload is for the reference store');
-    const hasDocker = await isPresent('docker', say);
+    const hasDocker = await isPresent('docker', log);
     const clusters = hasDocker ? CLUSTERS : ['local'];
-    const chosen = isShort ? slice(names, clusters) : everything(names, clusters);
-    await using results = await temporary();
+    const chosen = isShort ? sampleCombinations(names, clusters) : allCombinations(names, clusters);
+    await using results = await createTempDirectory();
     const failures: string[] = [];
-    await sideBySide(chosen.entries(), isShort ? 1 : AT_ONCE, async ([i, combination]) => {
+    await runConcurrently(chosen.entries(), isShort ? 1 : AT_ONCE, async ([i, combination]) => {
       const failure = await runOne(combination, i + 1, results.path, context);
       if (failure !== undefined) failures.push(failure);
     });
@@ -46,7 +46,7 @@ export const workloads: Scenario = {
   },
 };
 
-function everything(
+function allCombinations(
   workloadNames: readonly string[],
   clusters: readonly string[],
 ): readonly Combination[] {
@@ -56,7 +56,7 @@ function everything(
 }
 
 /** Selects one run for each nemesis, with alternating clusters and different workloads. */
-function slice(
+function sampleCombinations(
   workloadNames: readonly string[],
   clusters: readonly string[],
 ): readonly Combination[] {
@@ -73,7 +73,7 @@ async function runOne(
   { cluster, workload, nemesis }: Combination,
   seed: number,
   resultsDir: string,
-  { id, say }: ScenarioContext,
+  { id, log }: ScenarioContext,
 ): Promise<string | undefined> {
   const name = `${workload}, ${nemesis}, ${cluster}`;
   const args = ['run', '--cluster', cluster, '--workload', workload, '--nemesis', nemesis, ...LOAD];
@@ -86,16 +86,16 @@ async function runOne(
   if (code === 0) {
     const { statistics, verdict } = JSON.parse(stdout);
     const { ok } = statistics.operations;
-    say(`${name}: ${ok} ok, ${verdict.keys.valid} keys valid, in ${seconds.toFixed(0)} s`);
+    log(`${name}: ${ok} ok, ${verdict.keys.valid} keys valid, in ${seconds.toFixed(0)} s`);
     return undefined;
   }
-  say(`${name}: ended with ${code}`);
+  log(`${name}: ended with ${code}`);
   const command = `gong ${args.join(' ')} --seed ${seed}`;
-  const said = `${gatesIn(stdout)}\n${stderr.slice(-2_000)}`;
+  const errors = `${formatGateFailures(stdout)}\n${stderr.slice(-2_000)}`;
   // A run without output has no directory.
-  if (stdout === '') return `${command} ended with ${code}\n${said}`;
+  if (stdout === '') return `${command} ended with ${code}\n${errors}`;
   const { directory } = JSON.parse(stdout);
-  const kept = path.join('results/workloads', path.basename(directory));
-  await cp(directory, path.join(ROOT, kept), { recursive: true });
-  return `${command} ended with ${code}, see ${kept}\n${said}`;
+  const copy = path.join('results/workloads', path.basename(directory));
+  await cp(directory, path.join(ROOT, copy), { recursive: true });
+  return `${command} ended with ${code}, see ${copy}\n${errors}`;
 }

@@ -1,7 +1,7 @@
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 
 /** One system with one setting: a row of the track record. */
-export interface Case {
+export interface TrackRecordCase {
   readonly name: string;
   readonly target: string;
   /** The guarantee that the system's documentation gives for this setting. */
@@ -56,7 +56,7 @@ const LOST_UPDATES: Finding = {
 const FOLLOWERS = '--nemesis partition:follower,kill:follower,pause:follower';
 const OLD = 'reads may be old';
 
-function failover(name: string, target: string): Case {
+function failover(name: string, target: string): TrackRecordCase {
   // With these settings the old primary stops before the new one serves, so no read is merely stale.
   const settings = ['sentinels=3', 'minReplicas=1', 'downAfter=4s'];
   const set = settings.map((one) => `--set ${target}.${one}`).join(' ');
@@ -69,7 +69,7 @@ function failover(name: string, target: string): Case {
   };
 }
 
-export const CASES: readonly Case[] = [
+export const CASES: readonly TrackRecordCase[] = [
   {
     name: 'etcd',
     target: 'etcd',
@@ -184,7 +184,12 @@ export const CASES: readonly Case[] = [
 ];
 
 /** Builds the arguments of `gong` for a case. */
-export function argsOf({ target, flags, rate = 300, finding }: Case): readonly string[] {
+export function buildRunArgs({
+  target,
+  flags,
+  rate = 300,
+  finding,
+}: TrackRecordCase): readonly string[] {
   const end = finding === undefined ? '--duration 20s' : '--stop-on-violation';
   return `run --target ${target} ${flags} --rate ${rate}/s ${end}`.split(' ');
 }

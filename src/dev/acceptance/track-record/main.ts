@@ -6,46 +6,46 @@ import { formatTable } from '../../../report/text/table.ts';
 import { EXIT } from '../../../lib/exit-codes.ts';
 import { onSignals } from '../../../lib/processes/signals.ts';
 import { ROOT } from '../gong.ts';
-import { endAll } from '../processes.ts';
+import { stopTaggedProcesses } from '../processes.ts';
 import { CASES } from './cases.ts';
-import { rowsOf, withKeptRows, withTable } from './table.ts';
+import { buildRows, mergeRows, replaceTable } from './table.ts';
 import { runTrials } from './trials.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
 const PAGE = path.join(ROOT, 'docs/systems/index.md');
 
-const say = (line: string): void => void process.stderr.write(`${line}\n`);
+const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
-async function main(words: readonly string[]): Promise<number> {
-  const isShort = words.includes('--short');
-  const names = words.filter((word) => word !== '--short');
+async function main(args: readonly string[]): Promise<number> {
+  const isShort = args.includes('--short');
+  const names = args.filter((word) => word !== '--short');
   const targets = new Set(CASES.map(({ target }) => target));
   if (names.some((name) => !targets.has(name))) {
-    say(`usage: npm run track-record -- [--short] [${[...targets].join('|')}]…`);
+    log(`usage: npm run track-record -- [--short] [${[...targets].join('|')}]…`);
     return EXIT.usage;
   }
   const cases = CASES.filter(({ target }) => names.length === 0 || names.includes(target));
   const id = `track-record-${process.pid}`;
   using signals = onSignals('stopping the current runs');
   const { signal } = signals;
-  signal.addEventListener('abort', () => void endAll(id));
+  signal.addEventListener('abort', () => void stopTaggedProcesses(id));
   const resultsDir = path.join(ROOT, 'results');
-  const trials = await runTrials(cases, { id, isShort, resultsDir, say, signal });
+  const trials = await runTrials(cases, { id, isShort, resultsDir, log, signal });
   if (signals.exit !== undefined) return signals.exit;
 
-  const rows = rowsOf(cases, trials);
+  const rows = buildRows(cases, trials);
   const shown = rows.map((row) => row.slice(0, -1).map((cell) => cell.replaceAll('`', '')));
   process.stdout.write(`\n${formatTable(shown).join('\n')}\n`);
   if (!isShort) {
     const before = await readFile(PAGE, 'utf8');
-    const page = withTable(before, withKeptRows(before, CASES, rows));
+    const page = replaceTable(before, mergeRows(before, CASES, rows));
     await writeFile(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
-    say(`the table in ${path.relative(ROOT, PAGE)} is updated`);
+    log(`the table in ${path.relative(ROOT, PAGE)} is updated`);
   }
-  return trials.every(({ surprise }) => surprise === undefined) ? 0 : 1;
+  return trials.every(({ mismatch }) => mismatch === undefined) ? 0 : 1;
 }
 
 process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {
-  say(errorMessage(error));
+  log(errorMessage(error));
   return EXIT.infrastructure;
 });

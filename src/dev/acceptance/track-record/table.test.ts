@@ -1,25 +1,25 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ROOT } from '../gong.ts';
-import { argsOf, CASES } from './cases.ts';
-import { rowsOf, withKeptRows, withTable } from './table.ts';
+import { buildRunArgs, CASES } from './cases.ts';
+import { buildRows, mergeRows, replaceTable } from './table.ts';
 
 const page = readFileSync(`${ROOT}/docs/systems/index.md`, 'utf8');
 
 test('a track-record row marks an unexpected result and excludes the operations of that run', () => {
   const of = { name: 'store', target: 'store', promise: 'linearizable', flags: '' };
   const trials = [
-    { of, seed: 1, seconds: 10.2, operations: 1_200, surprise: undefined },
-    { of, seed: 2, seconds: 14.7, operations: 900, surprise: 'exit 1' },
+    { of, seed: 1, seconds: 10.2, operations: 1_200, mismatch: undefined },
+    { of, seed: 2, seconds: 14.7, operations: 900, mismatch: 'exit 1' },
   ];
-  expect(rowsOf([of], trials)[1]?.slice(2, 4)).toEqual([
+  expect(buildRows([of], trials)[1]?.slice(2, 4)).toEqual([
     'nothing in 1,200 operations, 1 of 2: UNEXPECTED',
     '10 to 15 s',
   ]);
 });
 
 test('a new track-record table replaces the old one and preserves the text around it', () => {
-  const written = withTable(withTable(page, [['old'], ['1']]), [['new'], ['2']]);
+  const written = replaceTable(replaceTable(page, [['old'], ['1']]), [['new'], ['2']]);
   expect(written).toContain('| new |\n| --- |\n| 2 |');
   expect(written).not.toContain('| old |');
   expect(written.match(/^#.*/gm)).toEqual(page.match(/^#.*/gm));
@@ -27,12 +27,12 @@ test('a new track-record table replaces the old one and preserves the text aroun
 
 test('updating some cases of the track record preserves the rows of the other cases', () => {
   const cases = ['a', 'b'].map((name) => ({ name, target: name, promise: '', flags: '' }));
-  const before = withTable(page, [['name'], ['a', 'old'], ['b', 'old'], ['gone', 'old']]);
-  const rows = withKeptRows(before, cases, [['name'], ['b', 'new']]);
+  const before = replaceTable(page, [['name'], ['a', 'old'], ['b', 'old'], ['gone', 'old']]);
+  const rows = mergeRows(before, cases, [['name'], ['b', 'new']]);
   expect(rows.map(String)).toEqual(['name', 'a,old', 'b,new']);
 });
 
 test('the manual lists the command of every track-record case', () => {
-  const commands = CASES.map((one) => `gong ${argsOf(one).join(' ')}`);
+  const commands = CASES.map((one) => `gong ${buildRunArgs(one).join(' ')}`);
   expect(commands.filter((command) => !page.includes(command))).toEqual([]);
 });

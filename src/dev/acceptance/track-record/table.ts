@@ -1,37 +1,37 @@
-import { argsOf, type Case } from './cases.ts';
+import { buildRunArgs, type TrackRecordCase } from './cases.ts';
 import type { Trial } from './trials.ts';
 
 const BEGIN = '<!-- npm run track-record writes this table. -->';
 const END = '<!-- End of the track record. -->';
 
 /** Builds a header and one row for each case. The last column is the command. */
-export function rowsOf(
-  cases: readonly Case[],
+export function buildRows(
+  cases: readonly TrackRecordCase[],
   trials: readonly Trial[],
 ): readonly (readonly string[])[] {
   const rows = cases.map((of) => {
     const own = trials.filter((trial) => trial.of === of);
-    const command = `\`gong ${argsOf(of).join(' ')}\``;
-    return [of.name, of.promise, foundIn(own, of), timeOf(own), command];
+    const command = `\`gong ${buildRunArgs(of).join(' ')}\``;
+    return [of.name, of.promise, formatFindings(own, of), formatTimeRange(own), command];
   });
   return [['system, setting', 'promises', 'found', 'time', 'command'], ...rows];
 }
 
-function foundIn(trials: readonly Trial[], { finding }: Case): string {
-  const expected = trials.filter(({ surprise }) => surprise === undefined);
+function formatFindings(trials: readonly Trial[], { finding }: TrackRecordCase): string {
+  const expected = trials.filter(({ mismatch }) => mismatch === undefined);
   const operations = expected.reduce((sum, trial) => sum + trial.operations, 0);
   const what = finding?.name ?? `nothing in ${operations.toLocaleString('en')} operations`;
   const mark = expected.length === trials.length ? '' : ': UNEXPECTED';
   return `${what}, ${expected.length} of ${trials.length}${mark}`;
 }
 
-function timeOf(trials: readonly Trial[]): string {
+function formatTimeRange(trials: readonly Trial[]): string {
   const times = trials.map(({ seconds }) => Math.round(seconds));
   return `${[...new Set([Math.min(...times), Math.max(...times)])].join(' to ')} s`;
 }
 
 /** Replaces the table in the page, and throws if the markers around it are missing. */
-export function withTable(page: string, rows: readonly (readonly string[])[]): string {
+export function replaceTable(page: string, rows: readonly (readonly string[])[]): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
   if (begin < 0 || end < begin) throw new Error(`the page needs the lines ${BEGIN} and ${END}`);
   const [header = [], ...body] = rows;
@@ -40,19 +40,19 @@ export function withTable(page: string, rows: readonly (readonly string[])[]): s
 }
 
 /** Completes the new rows with the page's rows for the cases that did not run. */
-export function withKeptRows(
+export function mergeRows(
   page: string,
-  cases: readonly Case[],
+  cases: readonly TrackRecordCase[],
   rows: readonly (readonly string[])[],
 ): readonly (readonly string[])[] {
   const lines = page.slice(page.indexOf(BEGIN), page.indexOf(END)).split('\n');
-  const kept = lines.map((line) =>
+  const existing = lines.map((line) =>
     line
       .split('|')
       .slice(1, -1)
       .map((cell) => cell.trim()),
   );
-  const all = [...rows, ...kept];
+  const all = [...rows, ...existing];
   const body = cases.map(({ name }) => all.find(([first]) => first === name));
   return [rows[0], ...body].filter((row) => row !== undefined);
 }

@@ -2,21 +2,21 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { RunJson } from '../../../report/json.ts';
-import { gatesIn, gong } from '../gong.ts';
-import { nothingLeft, processesIn, until } from '../processes.ts';
+import { formatGateFailures, gong } from '../gong.ts';
+import { assertNoProcessLeft, listProcessesInFolder, waitUntil } from '../processes.ts';
 import { must } from '../scenario.ts';
-import { sideBySide } from '../side-by-side.ts';
-import { argsOf, type Case } from './cases.ts';
+import { runConcurrently } from '../concurrency.ts';
+import { buildRunArgs, type TrackRecordCase } from './cases.ts';
 
 /** One run of a track-record case. */
 export interface Trial {
-  readonly of: Case;
+  readonly of: TrackRecordCase;
   readonly seed: number;
   /** The duration of the whole command, including the start of the nodes. */
   readonly seconds: number;
   readonly operations: number;
   /** How the result differs from the expected one, if it does. */
-  readonly surprise: string | undefined;
+  readonly mismatch: string | undefined;
 }
 
 export interface TrialOptions {
@@ -26,7 +26,7 @@ export interface TrialOptions {
   readonly isShort: boolean;
   /** The directory that retains runs with an unexpected result. */
   readonly resultsDir: string;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
   /** No further run starts after the signal aborts. */
   readonly signal?: AbortSignal;
 }
@@ -38,12 +38,12 @@ const AT_ONCE = 2;
 
 /** Fetches the programs, and runs every case with its seeds. */
 export async function runTrials(
-  cases: readonly Case[],
+  cases: readonly TrackRecordCase[],
   options: TrialOptions,
 ): Promise<readonly Trial[]> {
-  const { id, isShort, say, signal } = options;
+  const { id, isShort, log, signal } = options;
   const programs = [...new Set(cases.map(({ target }) => target))];
-  say(`fetching the missing programs of ${programs.join(', ')}`);
+  log(`fetching the missing programs of ${programs.join(', ')}`);
   const fetched = await gong(['target', 'fetch', ...programs], { id });
   must(fetched.code === 0 || signal?.aborted === true, fetched.stderr);
   const runs = cases.flatMap((of) => {
@@ -52,50 +52,53 @@ export async function runTrials(
   });
   const trials: Trial[] = [];
   const isStopped = (): boolean => signal?.aborted === true;
-  await sideBySide(runs, AT_ONCE, async ({ of, seed }) => {
+  await runConcurrently(runs, AT_ONCE, async ({ of, seed }) => {
     if (isStopped()) return;
     const trial = await runTrial(of, seed, options);
     // An interruption also stops the nodes, so the run says nothing about the system.
     if (isStopped()) return;
     trials.push(trial);
-    const result = trial.surprise ?? of.finding?.name ?? 'clean';
-    say(`${of.name}, seed ${seed}, ${trial.seconds.toFixed(0)} s: ${result}`);
+    const result = trial.mismatch ?? of.finding?.name ?? 'clean';
+    log(`${of.name}, seed ${seed}, ${trial.seconds.toFixed(0)} s: ${result}`);
   });
-  await nothingLeft(id);
+  await assertNoProcessLeft(id);
   return trials;
 }
 
-async function runTrial(of: Case, seed: number, options: TrialOptions): Promise<Trial> {
+async function runTrial(of: TrackRecordCase, seed: number, options: TrialOptions): Promise<Trial> {
   const { id, isShort, resultsDir } = options;
   const scratch = await mkdtemp(path.join(tmpdir(), 'gong-trial-'));
   const where = ['--results-dir', resultsDir, '--suite', 'track-record'];
-  const args = [...argsOf(of), '--seed', String(seed), ...where, '--json', '--no-html'];
+  const args = [...buildRunArgs(of), '--seed', String(seed), ...where, '--json', '--no-html'];
   const { code, stdout, stderr, seconds } = await gong(args, { id, env: { TMPDIR: scratch } });
-  const left = await leftIn(scratch);
+  const left = await listLeftovers(scratch);
   await rm(scratch, { recursive: true, force: true });
   const run: RunJson | undefined = stdout === '' ? undefined : JSON.parse(stdout);
   const { finding } = of;
   const problems = [...left];
   if (code !== (finding === undefined || finding.isAllowed === true ? 0 : 1) || !run?.verdict) {
-    const error = /^GONG-E.*/m.exec(stderr)?.[0] ?? gatesIn(stdout);
+    const error = /^GONG-E.*/m.exec(stderr)?.[0] ?? formatGateFailures(stdout);
     problems.push(`exit ${code} ${error}`.trim());
   } else if (finding !== undefined) {
     if (!finding.isIn(run.verdict)) problems.push(`exit ${code}, but no ${finding.name}`);
     if (!isShort && seconds > FOUND_SECONDS_MAX) problems.push('found too late');
   }
   if (run !== undefined && problems.length === 0) await rm(run.directory, { recursive: true });
-  const kept = run === undefined ? '' : ` (${run.directory})`;
-  const surprise = problems.length === 0 ? undefined : `UNEXPECTED ${problems.join('; ')}${kept}`;
-  return { of, seed, seconds, operations: run?.verdict?.completed ?? 0, surprise };
+  const directoryNote = run === undefined ? '' : ` (${run.directory})`;
+  const mismatch =
+    problems.length === 0 ? undefined : `UNEXPECTED ${problems.join('; ')}${directoryNote}`;
+  return { of, seed, seconds, operations: run?.verdict?.completed ?? 0, mismatch };
 }
 
 /** Lists the files and processes that a run has left in its temporary folder. */
-async function leftIn(scratch: string): Promise<readonly string[]> {
-  await until('nodes to end', 10_000, () => processesIn(scratch).length === 0).catch(() => {});
+async function listLeftovers(scratch: string): Promise<readonly string[]> {
+  await waitUntil('nodes to end', 10_000, () => listProcessesInFolder(scratch).length === 0).catch(
+    () => {},
+  );
   // Node stores its compile cache there.
   const files = (await readdir(scratch)).filter((name) => name !== 'node-compile-cache');
   return [
-    ...processesIn(scratch).map(({ command }) => `left running: ${command}`),
+    ...listProcessesInFolder(scratch).map(({ command }) => `left running: ${command}`),
     ...files.map((name) => `left a file: ${name}`),
   ];
 }

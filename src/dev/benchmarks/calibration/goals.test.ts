@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
-import { goalsOf, judge } from './goals.ts';
+import { evaluateGoals, calibrate } from './goals.ts';
 import type { Condition, RecordedRun } from './recorded-run.ts';
 
 const random = makeRandom(1);
@@ -17,8 +17,8 @@ function record(condition: Condition, pairs: number): RecordedRun[] {
 }
 
 function goals(condition: Condition, runs: readonly RecordedRun[]): readonly boolean[] {
-  const judged = judge(runs, { condition, metric: 'cpuMicroseconds', series: 40, random });
-  return judged === undefined ? [] : goalsOf([judged]).map(({ isMet }) => isMet);
+  const judged = calibrate(runs, { condition, metric: 'cpuMicroseconds', series: 40, random });
+  return judged === undefined ? [] : evaluateGoals([judged]).map(({ isMet }) => isMet);
 }
 
 const identical = { planted: 'identical', machine: 'calm' } as const;

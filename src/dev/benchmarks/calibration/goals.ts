@@ -1,6 +1,6 @@
 import type { Random } from '../../../lib/prng.ts';
 import type { Condition, Metric, RecordedRun } from './recorded-run.ts';
-import { type Endings, resample, type TimedPair } from './resample.ts';
+import { type ResampleOutcomes, resample, type TimedPair } from './resample.ts';
 import { formatPercent } from '../../../lib/text.ts';
 import { median } from '../checker/measure.ts';
 
@@ -14,7 +14,7 @@ const FOUND_MIN = 0.8;
 const PAIRS_MIN = 20;
 
 /** The results of simulated comparisons for one metric under one condition. */
-export interface Judged {
+export interface CalibrationResult {
   readonly condition: Condition;
   readonly metric: Metric;
   readonly pairs: number;
@@ -22,10 +22,10 @@ export interface Judged {
   readonly ratio: number;
   /** The median relative distance of a pair's ratio from the median ratio. */
   readonly scatter: number;
-  readonly endings: Endings;
+  readonly outcomes: ResampleOutcomes;
 }
 
-export interface JudgeOptions {
+export interface CalibrationOptions {
   readonly condition: Condition;
   readonly metric: Metric;
   readonly series: number;
@@ -33,13 +33,16 @@ export interface JudgeOptions {
 }
 
 /** Simulates comparisons on the recorded runs. Returns undefined if the condition has none. */
-export function judge(runs: readonly RecordedRun[], options: JudgeOptions): Judged | undefined {
+export function calibrate(
+  runs: readonly RecordedRun[],
+  options: CalibrationOptions,
+): CalibrationResult | undefined {
   const { condition, metric, series, random } = options;
-  const pairs = pairsOf(runs, condition, metric);
+  const pairs = collectPairs(runs, condition, metric);
   if (pairs.length === 0) return undefined;
   const logs = pairs.map(({ base, other }) => Math.log(other / base));
   const middle = median(logs);
-  const endings = resample(pairs, {
+  const outcomes = resample(pairs, {
     series,
     random,
     isIdentical: condition.planted === 'identical',
@@ -52,12 +55,12 @@ export function judge(runs: readonly RecordedRun[], options: JudgeOptions): Judg
     pairs: pairs.length,
     ratio: Math.exp(middle),
     scatter: Math.expm1(median(logs.map((log) => Math.abs(log - middle)))),
-    endings,
+    outcomes,
   };
 }
 
 export interface Goal {
-  readonly says: string;
+  readonly text: string;
   readonly isMet: boolean;
 }
 
@@ -65,25 +68,25 @@ export interface Goal {
  * Checks the false-positive rate of every metric, and the detection rate of the CPU metric. The
  * planted slowdown affects latency only indirectly, so latency has no detection goal.
  */
-export function goalsOf(judged: readonly Judged[]): Goal[] {
-  return judged.flatMap(({ condition: { planted, machine }, metric, pairs, endings }) => {
-    const wrong = endings.greater + endings.less;
+export function evaluateGoals(judged: readonly CalibrationResult[]): Goal[] {
+  return judged.flatMap(({ condition: { planted, machine }, metric, pairs, outcomes }) => {
+    const wrong = outcomes.greater + outcomes.less;
     const where = `${metric}, ${machine}`;
     if (pairs < PAIRS_MIN) {
-      const says = `only ${pairs} ${planted} pairs: record at least ${PAIRS_MIN}`;
-      return { says: `${where}: ${says}`, isMet: false };
+      const text = `only ${pairs} ${planted} pairs: record at least ${PAIRS_MIN}`;
+      return { text: `${where}: ${text}`, isMet: false };
     }
     if (planted === 'identical') {
-      const says = `${formatPercent(wrong, 1)} of identical variants reported as different, at most ${formatPercent(WRONG_MAX, 1)}`;
-      return { says: `${where}: ${says}`, isMet: wrong <= WRONG_MAX };
+      const text = `${formatPercent(wrong, 1)} of identical variants reported as different, at most ${formatPercent(WRONG_MAX, 1)}`;
+      return { text: `${where}: ${text}`, isMet: wrong <= WRONG_MAX };
     }
     if (metric !== 'cpuMicroseconds') return [];
-    const says = `${formatPercent(endings.greater, 1)} of slowdowns reported as worse, at least ${formatPercent(FOUND_MIN, 1)}`;
-    return { says: `${where}: ${says}`, isMet: endings.greater >= FOUND_MIN };
+    const text = `${formatPercent(outcomes.greater, 1)} of slowdowns reported as worse, at least ${formatPercent(FOUND_MIN, 1)}`;
+    return { text: `${where}: ${text}`, isMet: outcomes.greater >= FOUND_MIN };
   });
 }
 
-function pairsOf(
+function collectPairs(
   runs: readonly RecordedRun[],
   { planted, machine }: Condition,
   metric: Metric,

@@ -1,16 +1,20 @@
 // Generates the significance levels for the sequential test of pairs: npm run statistics:levels
 import { writeFileSync } from 'node:fs';
 import { makeRandom } from '../../../lib/prng.ts';
-import { LOOKS_MAX } from '../../../analysis/statistics/repeated-looks.ts';
+import { INTERIM_ANALYSES_MAX } from '../../../analysis/statistics/sequential-testing.ts';
 import { simulateLevels } from './level-table.ts';
 
 const FILE = new URL('../../../analysis/statistics/repeated-levels.ts', import.meta.url);
 const SERIES = Number(process.argv[2] ?? 1_000_000);
 
-const rows = simulateLevels({ looks: LOOKS_MAX, series: SERIES, random: makeRandom('levels') });
+const rows = simulateLevels({
+  testCount: INTERIM_ANALYSES_MAX,
+  series: SERIES,
+  random: makeRandom('levels'),
+});
 const text = `/**
  * How strict the first look must be so that all looks together are wrong with this chance. Written by
- * \`npm run statistics:levels\` from ${SERIES.toLocaleString('en')} series of ${LOOKS_MAX} looks.
+ * \`npm run statistics:levels\` from ${SERIES.toLocaleString('en')} series of ${INTERIM_ANALYSES_MAX} looks.
  */
 export const LEVELS: readonly { readonly chance: number; readonly level: number }[] = [
 ${rows.map(({ chance, level }) => `  { chance: ${chance}, level: ${Number(level.toPrecision(4))} },\n`).join('')}];

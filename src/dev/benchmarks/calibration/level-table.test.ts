@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
-import { chanceOfAnyLook, strictnessFor } from '../../../analysis/statistics/repeated-looks.ts';
+import {
+  sequentialPValue,
+  firstLevelFor,
+} from '../../../analysis/statistics/sequential-testing.ts';
 import { signedRankPValue } from '../../../analysis/statistics/signed-ranks.ts';
 import { simulateLevels } from './level-table.ts';
 
 test('a shorter simulation reproduces the table of significance levels, slightly looser because it has fewer interim tests', () => {
-  const rows = simulateLevels({ looks: 300, series: 20_000, random: makeRandom(1) });
+  const rows = simulateLevels({ testCount: 300, series: 20_000, random: makeRandom(1) });
   for (const { chance, level } of rows.filter((row) => row.chance >= 0.01)) {
-    expect(level / strictnessFor(chance), `${chance}`).toBeGreaterThan(0.9);
-    expect(level / strictnessFor(chance), `${chance}`).toBeLessThan(1.3);
+    expect(level / firstLevelFor(chance), `${chance}`).toBeGreaterThan(0.9);
+    expect(level / firstLevelFor(chance), `${chance}`).toBeLessThan(1.3);
   }
 });
 
@@ -18,7 +21,7 @@ test('the sequential test rejects series without a difference at about its nomin
   const least = Array.from({ length: series }, () => {
     const values = Array.from({ length: 40 }, () => random.float() - 0.5);
     const chances = values.map((_, i) =>
-      chanceOfAnyLook(i + 1, signedRankPValue(values.slice(0, i + 1))),
+      sequentialPValue(i + 1, signedRankPValue(values.slice(0, i + 1))),
     );
     return Math.min(...chances);
   });

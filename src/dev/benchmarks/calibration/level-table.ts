@@ -1,20 +1,20 @@
 import { defined } from '../../../lib/assert.ts';
 import type { Random } from '../../../lib/prng.ts';
-import { levelAt } from '../../../analysis/statistics/repeated-looks.ts';
-import { rejectedSum } from '../../../analysis/statistics/signed-ranks.ts';
+import { levelAt } from '../../../analysis/statistics/sequential-testing.ts';
+import { criticalRankSum } from '../../../analysis/statistics/signed-ranks.ts';
 
 /** The overall error rates that have a row in the table. */
-export const CHANCES: readonly number[] = [
+export const ERROR_RATES: readonly number[] = [
   0.3, 0.2, 0.15, 0.1, 0.07, 0.05, 0.035, 0.025, 0.0175, 0.0125, 0.01, 0.007, 0.005, 0.0035, 0.0025,
   0.0018, 0.0013, 0.001,
 ];
 
 /** The candidate levels, each 1 % stricter than the previous one. */
-const TRIED: readonly number[] = Array.from({ length: 800 }, (_, i) => 0.1 * 0.99 ** i);
+const CANDIDATE_LEVELS: readonly number[] = Array.from({ length: 800 }, (_, i) => 0.1 * 0.99 ** i);
 
-export interface Simulation {
+export interface LevelSimulation {
   /** The number of interim tests in a series: one after every value. */
-  readonly looks: number;
+  readonly testCount: number;
   readonly series: number;
   readonly random: Random;
 }
@@ -24,16 +24,16 @@ export interface Simulation {
  * simulates series under the null hypothesis, where all rank orders and signs are equally likely.
  */
 export function simulateLevels(
-  simulation: Simulation,
+  simulation: LevelSimulation,
 ): readonly { readonly chance: number; readonly level: number }[] {
-  const { looks, series } = simulation;
-  const bounds = TRIED.map((strictness) =>
-    Int32Array.from({ length: looks + 1 }, (_, look) =>
-      look === 0 ? -1 : (rejectedSum(look, levelAt(look, strictness)) ?? -1),
+  const { testCount, series } = simulation;
+  const bounds = CANDIDATE_LEVELS.map((strictness) =>
+    Int32Array.from({ length: testCount + 1 }, (_, testIndex) =>
+      testIndex === 0 ? -1 : (criticalRankSum(testIndex, levelAt(testIndex, strictness)) ?? -1),
     ),
   );
   /** Counts the series by the strictest level that they reached. Index 0 means none. */
-  const reached = new Uint32Array(TRIED.length + 1);
+  const reached = new Uint32Array(CANDIDATE_LEVELS.length + 1);
   for (let i = 0; i < series; i++) {
     const strictest = strictestReached(simulation, bounds);
     reached[strictest] = defined(reached[strictest], 'one for each level') + 1;
@@ -41,18 +41,27 @@ export function simulateLevels(
   let wrong = 0;
   const chances = reached.toReversed().map((count) => (wrong += count));
   // `chances` is ordered from the strictest level to none.
-  return CHANCES.map((chance) => {
+  return ERROR_RATES.map((chance) => {
     const strictest = chances.findLastIndex((count) => count <= chance * series);
-    return { chance, level: defined(TRIED[TRIED.length - 1 - strictest], 'levels reach so far') };
+    return {
+      chance,
+      level: defined(
+        CANDIDATE_LEVELS[CANDIDATE_LEVELS.length - 1 - strictest],
+        'levels reach so far',
+      ),
+    };
   });
 }
 
 /** Draws a series, and returns how many levels it reaches at any interim test. */
-function strictestReached({ looks, random }: Simulation, bounds: readonly Int32Array[]): number {
+function strictestReached(
+  { testCount, random }: LevelSimulation,
+  bounds: readonly Int32Array[],
+): number {
   // These ranks are among all values; Fenwick trees give the ranks among the values so far.
-  const ranks = random.shuffle(RANKS.slice(0, looks));
-  const all = new Uint16Array(looks + 1);
-  const positive = new Uint16Array(looks + 1);
+  const ranks = random.shuffle(RANKS.slice(0, testCount));
+  const all = new Uint16Array(testCount + 1);
+  const positive = new Uint16Array(testCount + 1);
   let positives = 0;
   let sum = 0;
   let strictest = 0;
@@ -66,9 +75,9 @@ function strictestReached({ looks, random }: Simulation, bounds: readonly Int32A
       add(positive, rank);
     }
     add(all, rank);
-    const look = i + 1;
-    const smaller = Math.min(sum, (look * (look + 1)) / 2 - sum);
-    while (smaller <= (bounds[strictest]?.[look] ?? -1)) strictest += 1;
+    const testIndex = i + 1;
+    const smaller = Math.min(sum, (testIndex * (testIndex + 1)) / 2 - sum);
+    while (smaller <= (bounds[strictest]?.[testIndex] ?? -1)) strictest += 1;
   });
   return strictest;
 }

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { makeRandom } from '../../../lib/prng.ts';
 import { endOnSignals, createDataDirectory, RESULTS } from '../raft/bring-up.ts';
 import { startProcess } from '../../../experiments/bench/load/server-process.ts';
-import { goalsOf, judge, type Judged } from './goals.ts';
+import { evaluateGoals, calibrate, type CalibrationResult } from './goals.ts';
 import { measureRun } from './measured-run.ts';
 import {
   type Condition,
@@ -48,7 +48,7 @@ if (values.help || !(minutes > 0 && series > 0)) {
   process.exit(values.help ? 0 : 64);
 }
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 async function record(): Promise<void> {
   using data = createDataDirectory('bench-calibration-');
@@ -85,8 +85,15 @@ function startNeighbour(directory: string): Promise<AsyncDisposable> {
   return startProcess(process.execPath, [program], path.join(directory, 'neighbour.log'));
 }
 
-function formatRow({ condition, metric, pairs, ratio, scatter, endings }: Judged): string[] {
-  const shares = [scatter, endings.greater, endings.less, endings.same, endings.unknown];
+function formatRow({
+  condition,
+  metric,
+  pairs,
+  ratio,
+  scatter,
+  outcomes,
+}: CalibrationResult): string[] {
+  const shares = [scatter, outcomes.greater, outcomes.less, outcomes.same, outcomes.unknown];
   return [
     condition.planted,
     condition.machine,
@@ -94,7 +101,7 @@ function formatRow({ condition, metric, pairs, ratio, scatter, endings }: Judged
     String(pairs),
     ratio.toFixed(3),
     ...shares.map((share) => formatPercent(share, 1)),
-    `${endings.medianSeconds.toFixed(0)} s`,
+    `${outcomes.medianSeconds.toFixed(0)} s`,
   ];
 }
 
@@ -107,11 +114,11 @@ if (!existsSync(values.csv)) {
 const runs = fromCsv(readFileSync(values.csv, 'utf8'));
 const random = makeRandom('calibration');
 const judged = CONDITIONS.flatMap((condition) =>
-  METRICS.flatMap((metric) => judge(runs, { condition, metric, series, random }) ?? []),
+  METRICS.flatMap((metric) => calibrate(runs, { condition, metric, series, random }) ?? []),
 );
 const header = 'planted machine metric pairs ratio scatter worse better same unknown time';
 const rows = [header.split(' '), ...judged.map(formatRow)];
-say(formatTable(rows, { alignRight: (column) => column > 2 }).join('\n'));
-const goals = goalsOf(judged);
-for (const { says, isMet } of goals) say(`${isMet ? 'met   ' : 'MISSED'} ${says}`);
+print(formatTable(rows, { alignRight: (column) => column > 2 }).join('\n'));
+const goals = evaluateGoals(judged);
+for (const { text, isMet } of goals) print(`${isMet ? 'met   ' : 'MISSED'} ${text}`);
 process.exit(goals.every(({ isMet }) => isMet) ? 0 : 1);

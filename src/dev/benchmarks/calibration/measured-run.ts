@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { defined } from '../../../lib/assert.ts';
-import { cpuNsOf } from '../../../lib/processes/group-cpu.ts';
+import { readCpuNs } from '../../../lib/processes/group-cpu.ts';
 import { sendPaced } from './paced-load.ts';
 import type { Metric } from './recorded-run.ts';
 import { startRaftSystem } from '../raft/system.ts';
@@ -34,7 +34,7 @@ export async function measureRun(
       url: await nodes.leaderUrl(),
       requests: nodes.requestsFor('write'),
       ...LOAD,
-      onMeasuring: () => cpu.push(sumOf(nodes.pids.map(cpuNsOf)) / 1000),
+      onMeasuring: () => cpu.push(sumOf(nodes.pids.map(readCpuNs)) / 1000),
     });
   } finally {
     rmSync(directory, { recursive: true, force: true });

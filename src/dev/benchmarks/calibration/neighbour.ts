@@ -1,11 +1,11 @@
 // Simulates a noisy neighbour: uses one core half of the time, in bursts of up to a second.
-const STRETCH_MS = 1000;
+const BURST_MS_MAX = 1000;
 
 function work(): void {
-  const endMs = performance.now() + Math.random() * STRETCH_MS;
+  const endMs = performance.now() + Math.random() * BURST_MS_MAX;
   let nowMs = performance.now();
   while (nowMs < endMs) nowMs = performance.now();
-  setTimeout(work, Math.random() * STRETCH_MS);
+  setTimeout(work, Math.random() * BURST_MS_MAX);
 }
 
 process.stdin.on('close', () => process.exit(0));

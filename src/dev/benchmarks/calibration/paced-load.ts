@@ -25,11 +25,11 @@ export interface PacedLoad {
 export async function sendPaced(load: PacedLoad): Promise<readonly number[]> {
   const { url, requests, leadIn, counted, perSecond, onMeasuring } = load;
   const agent = new http.Agent({ keepAlive: true });
-  const ask = (i: number): Promise<void> =>
+  const sendRequest = (i: number): Promise<void> =>
     send(url, defined(requests[i % requests.length], 'not empty'), agent);
   try {
     const leadInOf = async (connection: number): Promise<void> => {
-      for (let i = connection; i < leadIn; i += LEAD_IN_CONNECTIONS) await ask(i);
+      for (let i = connection; i < leadIn; i += LEAD_IN_CONNECTIONS) await sendRequest(i);
     };
     await Promise.all(Array.from({ length: LEAD_IN_CONNECTIONS }, (_, i) => leadInOf(i)));
     const latencies: number[] = [];
@@ -39,7 +39,7 @@ export async function sendPaced(load: PacedLoad): Promise<readonly number[]> {
       const dueMs = beginMs + (1000 * i) / perSecond;
       const waitMs = dueMs - performance.now();
       if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
-      await ask(i);
+      await sendRequest(i);
       latencies.push(performance.now() - dueMs);
     }
     onMeasuring();

@@ -21,7 +21,7 @@ export interface ResampleOptions {
 }
 
 /** The share of the series that ended with each result. */
-export type Endings = Readonly<Record<Comparison['answer'], number>> & {
+export type ResampleOutcomes = Readonly<Record<Comparison['answer'], number>> & {
   readonly medianSeconds: number;
 };
 
@@ -31,7 +31,10 @@ export type Endings = Readonly<Record<Comparison['answer'], number>> & {
  *
  * @param recorded - at least one pair
  */
-export function resample(recorded: readonly TimedPair[], options: ResampleOptions): Endings {
+export function resample(
+  recorded: readonly TimedPair[],
+  options: ResampleOptions,
+): ResampleOutcomes {
   const counts = { greater: 0, less: 0, same: 0, unknown: 0 };
   const times: number[] = [];
   for (let i = 0; i < options.series; i++) {

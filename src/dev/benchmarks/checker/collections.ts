@@ -1,8 +1,8 @@
 import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, Invocation, Simulated } from './history.ts';
+import type { PendingCall, Invocation, SimulatedObject } from './history.ts';
 
 /** A FIFO queue of unique values. Its planted violation is a lost element. */
-export class SimulatedQueue implements Simulated {
+export class SimulatedQueue implements SimulatedObject {
   readonly #random: Random;
   readonly #elements: { readonly value: number; readonly call: PendingCall }[] = [];
   /** The completion position of each acknowledged enqueue. */
@@ -22,7 +22,7 @@ export class SimulatedQueue implements Simulated {
     const isEnqueue = this.#random.float() < (this.#elements.length - this.#head < 50 ? 0.6 : 0.4);
     const f = isEnqueue ? 'enqueue' : 'dequeue';
     const input = isEnqueue ? String(this.#next++) : 'null';
-    return { ...fresh(f, input, position), isCrashed };
+    return { ...newCall(f, input, position), isCrashed };
   }
 
   apply(call: PendingCall): boolean {
@@ -55,7 +55,7 @@ export class SimulatedQueue implements Simulated {
 }
 
 /** A grow-only set. Its planted violation is an add that a later read misses. */
-export class SimulatedSet implements Simulated {
+export class SimulatedSet implements SimulatedObject {
   readonly #random: Random;
   readonly #readShare: number;
   readonly #elements: number[] = [];
@@ -74,8 +74,8 @@ export class SimulatedSet implements Simulated {
     const mustRead = this.#isPlanting && !this.#isPlanted && !isCrashed;
     const isRead = mustRead || this.#random.float() < this.#readShare;
     return isRead
-      ? { ...fresh('read', 'null', position), isCrashed }
-      : { ...fresh('add', String(this.#next++), position), isCrashed };
+      ? { ...newCall('read', 'null', position), isCrashed }
+      : { ...newCall('add', String(this.#next++), position), isCrashed };
   }
 
   apply(call: PendingCall): boolean {
@@ -108,7 +108,7 @@ export class SimulatedSet implements Simulated {
 }
 
 /** A mutex. Its planted violation is two holders at the same time. */
-export class SimulatedLock implements Simulated {
+export class SimulatedLock implements SimulatedObject {
   #holder: number | undefined;
   readonly #clientOf = new Map<PendingCall, number>();
   /** Whether the holder's `acquire` has completed and its `release` is not yet invoked. */
@@ -125,7 +125,7 @@ export class SimulatedLock implements Simulated {
     // The holder does not release the lock until the violation is planted.
     if (isHolding && waitsForPlant) return undefined;
     if (isHolding) this.#isHeldForCertain = false;
-    const call = { ...fresh(isHolding ? 'release' : 'acquire', 'null', position), isCrashed };
+    const call = { ...newCall(isHolding ? 'release' : 'acquire', 'null', position), isCrashed };
     this.#clientOf.set(call, client);
     return call;
   }
@@ -165,6 +165,6 @@ export class SimulatedLock implements Simulated {
   }
 }
 
-function fresh(f: string, input: string, invokedAt: number): Omit<PendingCall, 'isCrashed'> {
+function newCall(f: string, input: string, invokedAt: number): Omit<PendingCall, 'isCrashed'> {
   return { f, input, invokedAt, output: undefined, isFailed: false, isObservation: false };
 }

@@ -39,11 +39,14 @@ export interface HistoryOptions {
 /** JSON Lines as other tools write them: with spaces, and with two unknown fields. */
 export interface Layout {
   /** The order of the fields. Fields that are not listed are omitted. */
-  readonly order: readonly (keyof typeof OTHERS | Field)[];
+  readonly order: readonly (keyof typeof UNKNOWN_FIELDS | Field)[];
 }
 
 type Field = 'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'applied';
-const OTHERS = { host: '"db-1.example"', request: '{"attempt": 1, "tags": ["a", null]}' } as const;
+const UNKNOWN_FIELDS = {
+  host: '"db-1.example"',
+  request: '{"attempt": 1, "tags": ["a", null]}',
+} as const;
 export const LAYOUT_FIELDS: Layout['order'] = [
   'index',
   'time',
@@ -74,7 +77,7 @@ export interface PendingCall {
 }
 
 /** A simulated object that clients operate on. */
-export interface Simulated {
+export interface SimulatedObject {
   /** Starts an operation. Returns undefined if the client has none to start now. */
   invoke(call: Invocation): PendingCall | undefined;
   /** Lets the operation take effect. Returns false if it must wait. */
@@ -95,7 +98,7 @@ export interface Invocation {
 export function* generateHistory(options: HistoryOptions): Generator<string, void> {
   const { object } = options;
   if (object === 'transactions') yield* generateTransactions(options);
-  else yield* new Generation({ ...options, object }).run();
+  else yield* new HistoryGenerator({ ...options, object }).run();
 }
 
 /** The options of a history in which each operation accesses one object. */
@@ -103,9 +106,9 @@ interface ObjectOptions extends HistoryOptions {
   readonly object: Exclude<HistoryOptions['object'], 'transactions'>;
 }
 
-interface Keyed {
+interface KeyedObject {
   readonly key: string;
-  readonly simulated: Simulated;
+  readonly simulated: SimulatedObject;
   /** Whether this key gets the violation. */
   readonly isChosen: boolean;
 }
@@ -118,17 +121,17 @@ interface Client {
 
 const CHUNK = 1 << 16;
 
-class Generation {
+class HistoryGenerator {
   readonly #options: ObjectOptions;
   readonly #random: Random;
-  readonly #objects: readonly Keyed[];
+  readonly #objects: readonly KeyedObject[];
   readonly #clients: Client[];
   /**
    * Crashed operations that take no effect before their timeout, and those of them that may do so
    * later.
    */
   readonly #lost = new Set<PendingCall>();
-  readonly #ghosts: { readonly call: PendingCall; readonly simulated: Simulated }[] = [];
+  readonly #lateCalls: { readonly call: PendingCall; readonly simulated: SimulatedObject }[] = [];
   #processes: number;
   #text = '';
   #position = 0;
@@ -183,13 +186,13 @@ class Generation {
         if (this.#invoked < operations && this.#invoke(client, object, at % clients)) underWay++;
       }
       idle = 0;
-      this.#haunt();
+      this.#applyLateEffect();
       if (this.#text.length >= CHUNK) yield this.#take();
     }
     yield this.#take();
   }
 
-  #invoke(client: Client, { simulated, key, isChosen }: Keyed, number: number): boolean {
+  #invoke(client: Client, { simulated, key, isChosen }: KeyedObject, number: number): boolean {
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
     const call = simulated.invoke({
       client: number,
@@ -205,7 +208,7 @@ class Generation {
     if (!call.isCrashed) return true;
     const fate = this.#random.float();
     if (fate < 0.5) return true;
-    if (fate < 0.75) this.#ghosts.push({ call, simulated });
+    if (fate < 0.75) this.#lateCalls.push({ call, simulated });
     this.#lost.add(call);
     return true;
   }
@@ -227,10 +230,10 @@ class Generation {
   }
 
   /** Occasionally lets a crashed operation take effect late. */
-  #haunt(): void {
-    if (this.#ghosts.length === 0 || this.#random.float() > 0.01) return;
-    const [ghost] = this.#ghosts.splice(this.#random.integer(0, this.#ghosts.length - 1), 1);
-    if (ghost !== undefined) ghost.simulated.apply(ghost.call);
+  #applyLateEffect(): void {
+    if (this.#lateCalls.length === 0 || this.#random.float() > 0.01) return;
+    const [late] = this.#lateCalls.splice(this.#random.integer(0, this.#lateCalls.length - 1), 1);
+    if (late !== undefined) late.simulated.apply(late.call);
   }
 
   #line(
@@ -249,7 +252,7 @@ class Generation {
     const applied = isObservation ? 'false' : '';
     if (typeof layout === 'object') {
       const fields = {
-        ...OTHERS,
+        ...UNKNOWN_FIELDS,
         index: position,
         time,
         type: `"${type}"`,
@@ -289,7 +292,7 @@ class Generation {
   }
 }
 
-function simulate(options: ObjectOptions, random: Random): Simulated {
+function simulate(options: ObjectOptions, random: Random): SimulatedObject {
   switch (options.object) {
     case 'register':
       return new SimulatedRegister(options, random);

@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Measured, measureRow } from './ladder.ts';
-import { ladder, layouts, type Row } from './rows.ts';
+import { type RowMeasurement, measureRow } from './measure-row.ts';
+import { buildMatrix, buildLayoutRows, type BenchmarkRow } from './rows.ts';
 
 const HELP = `npm run bench:checker -- [options]
 
@@ -20,11 +20,11 @@ const HELP = `npm run bench:checker -- [options]
 `;
 const ROOT = path.resolve(import.meta.dirname, '../../../..');
 const BASELINE = path.join(ROOT, 'results/bench-checker.json');
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (formatLine: string): void => void process.stdout.write(`${formatLine}\n`);
 
-async function baseline(): Promise<ReadonlyMap<string, Measured>> {
+async function readBaseline(): Promise<ReadonlyMap<string, RowMeasurement>> {
   try {
-    const rows: readonly Measured[] = JSON.parse(await readFile(BASELINE, 'utf8'));
+    const rows: readonly RowMeasurement[] = JSON.parse(await readFile(BASELINE, 'utf8'));
     return new Map(rows.map((row) => [row.row, row]));
   } catch {
     return new Map();
@@ -49,11 +49,15 @@ const columns = [
   ['vs other', 9],
 ] as const;
 
-function line(cells: readonly string[]): string {
+function formatLine(cells: readonly string[]): string {
   return cells.map((cell, i) => cell.padEnd(columns[i]?.[1] ?? 0)).join(' ');
 }
 
-function cells(row: Row, measured: Measured, before: Measured | undefined): readonly string[] {
+function cells(
+  row: BenchmarkRow,
+  measured: RowMeasurement,
+  before: RowMeasurement | undefined,
+): readonly string[] {
   const fixed = (seconds: number): string => seconds.toFixed(seconds < 10 ? 3 : 1);
   const ratio = (value: number): string => `${value.toPrecision(3)}x`;
   const isExpected = measured.verdict === String(row.valid);
@@ -71,7 +75,7 @@ function cells(row: Row, measured: Measured, before: Measured | undefined): read
     fixed(measured.evidenceSeconds),
     fixed(measured.verifySeconds),
     measured.mebibytes.toFixed(0),
-    hasLimit ? (isKept(row, measured) ? 'met' : 'MISSED') : '',
+    hasLimit ? (meetsLimits(row, measured) ? 'met' : 'MISSED') : '',
     measured.ratio === undefined ? '' : ratio(measured.ratio),
     before === undefined ? '' : ratio(measured.seconds / before.seconds),
     porcupineSeconds === undefined
@@ -83,7 +87,10 @@ function cells(row: Row, measured: Measured, before: Measured | undefined): read
   ];
 }
 
-function isKept({ limit, ratioMax = Infinity }: Row, measured: Measured): boolean {
+function meetsLimits(
+  { limit, ratioMax = Infinity }: BenchmarkRow,
+  measured: RowMeasurement,
+): boolean {
   const { seconds, mebibytes, ratio = 0 } = measured;
   const isWithin = limit === undefined || (seconds < limit.seconds && mebibytes < limit.mebibytes);
   return isWithin && ratio <= ratioMax;
@@ -103,33 +110,34 @@ const { values } = parseArgs({
 });
 const [rounds, seed] = [Number(values.rounds), Number(values.seed)];
 if (values.help || !Number.isInteger(rounds) || rounds < 1 || !Number.isSafeInteger(seed)) {
-  say(HELP);
+  print(HELP);
   process.exit(values.help ? 0 : 64);
 }
 // The layout rows are slow and measure only reading, so they run only on request.
-const all = values.rows === '' ? ladder(seed) : [...ladder(seed), ...layouts(seed)];
+const all =
+  values.rows === '' ? buildMatrix(seed) : [...buildMatrix(seed), ...buildLayoutRows(seed)];
 const rows = all.filter(({ name }) => name.includes(values.rows));
 if (rows.length === 0) {
-  say(`no row has "${values.rows}" in its name; --list prints them`);
+  print(`no row has "${values.rows}" in its name; --list prints them`);
   process.exit(64);
 }
 if (values.list) {
-  for (const { name } of rows) say(name);
+  for (const { name } of rows) print(name);
   process.exit(0);
 }
-const before = await baseline();
+const before = await readBaseline();
 const directory = await mkdtemp(path.join(tmpdir(), 'gong-bench-'));
 const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
 process.once('SIGINT', () => void remove().then(() => process.exit(130)));
-const measured: Measured[] = [];
+const measured: RowMeasurement[] = [];
 try {
-  say(
+  print(
     `Medians of ${rounds} fresh processes. "vs Porcupine" and "vs other" are their time over Gong's;`,
   );
-  say(
+  print(
     '"vs base" is this run over the baseline, and "vs own" this layout over Gong\'s own (shortest runs).',
   );
-  say(line(columns.map(([name]) => name)));
+  print(formatLine(columns.map(([name]) => name)));
   for (const row of rows) {
     const one = await measureRow(row, {
       command: [process.execPath, path.join(ROOT, 'src/cli/gong.mjs')],
@@ -139,15 +147,15 @@ try {
       against: values.against,
     });
     measured.push(one);
-    if (row.ratioMax !== undefined && !isKept(row, one)) process.exitCode = 1;
-    say(line(cells(row, one, before.get(row.name))));
+    if (row.ratioMax !== undefined && !meetsLimits(row, one)) process.exitCode = 1;
+    print(formatLine(cells(row, one, before.get(row.name))));
   }
 } finally {
   await remove();
 }
 if (values.save) {
-  const kept = new Map([...before, ...measured.map((one) => [one.row, one] as const)]);
+  const merged = new Map([...before, ...measured.map((one) => [one.row, one] as const)]);
   await mkdir(path.dirname(BASELINE), { recursive: true });
-  await writeFile(BASELINE, `${JSON.stringify([...kept.values()], undefined, 2)}\n`);
-  say(`saved as this machine's baseline: ${path.relative(ROOT, BASELINE)}`);
+  await writeFile(BASELINE, `${JSON.stringify([...merged.values()], undefined, 2)}\n`);
+  print(`saved as this machine's baseline: ${path.relative(ROOT, BASELINE)}`);
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { generateHistory, type HistoryOptions } from './history.ts';
 
-export interface Run {
+export interface MeasuredProcess {
   readonly code: number | null;
   readonly stdout: string;
   readonly seconds: number;
@@ -27,12 +27,12 @@ const SAMPLE_MS = 10;
  *
  * @param limitMs - the program is killed after this time, and its exit code is null
  */
-export async function measure(
+export async function measureProcess(
   command: string,
   args: readonly string[],
   limitMs: number,
   env: NodeJS.ProcessEnv = process.env,
-): Promise<Run> {
+): Promise<MeasuredProcess> {
   const began = performance.now();
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'ignore'], detached: true, env });
   let stdout = '';
@@ -40,7 +40,7 @@ export async function measure(
   let mebibytes = 0;
   const { pid } = child;
   const sample = (): void => {
-    if (pid !== undefined) mebibytes = Math.max(mebibytes, residentOf(pid) / 1024);
+    if (pid !== undefined) mebibytes = Math.max(mebibytes, readPeakKibibytes(pid) / 1024);
   };
   const kill = (): void => {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL');
@@ -58,9 +58,9 @@ export async function measure(
 }
 
 /** Sums the peak resident memory of a process and its descendants, in KiB. */
-function residentOf(group: number): number {
+function readPeakKibibytes(group: number): number {
   let sum = 0;
-  for (const pid of [group, ...childrenOf(group)]) {
+  for (const pid of [group, ...listDescendants(group)]) {
     try {
       const status = readFileSync(`/proc/${pid}/status`, 'utf8');
       sum += Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1] ?? 0);
@@ -71,14 +71,14 @@ function residentOf(group: number): number {
   return sum;
 }
 
-function childrenOf(pid: number): readonly number[] {
+function listDescendants(pid: number): readonly number[] {
   try {
     const tasks = readdirSync(`/proc/${pid}/task`);
     const children = tasks.flatMap((task) =>
       readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').split(' '),
     );
     const direct = children.filter((text) => text.trim() !== '').map(Number);
-    return [...direct, ...direct.flatMap(childrenOf)];
+    return [...direct, ...direct.flatMap(listDescendants)];
   } catch {
     return [];
   }

@@ -1,5 +1,5 @@
 import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, HistoryOptions, Invocation, Simulated } from './history.ts';
+import type { PendingCall, HistoryOptions, Invocation, SimulatedObject } from './history.ts';
 
 interface RegisterCall extends PendingCall {
   /** The value that the operation writes; 0 for a read. */
@@ -10,21 +10,21 @@ interface RegisterCall extends PendingCall {
   readonly planted: number | undefined;
 }
 
-interface Acknowledged {
+interface AcknowledgedWrite {
   readonly value: number;
   readonly invokedAt: number;
   readonly returnedAt: number;
 }
 
-const REMEMBERED = 512;
+const RECENT_WRITES_MAX = 512;
 
 /** A register with CAS. The value 0 means absent. */
-export class SimulatedRegister implements Simulated {
+export class SimulatedRegister implements SimulatedObject {
   readonly #options: HistoryOptions;
   readonly #random: Random;
   #state = 0;
   #written = 0;
-  #acknowledged: Acknowledged[] = [];
+  #acknowledged: AcknowledgedWrite[] = [];
   // Counts, for each value, the pending operations that may still write it.
   readonly #pending: Int32Array;
   readonly #crashed: Int32Array;
@@ -99,8 +99,8 @@ export class SimulatedRegister implements Simulated {
       invokedAt: call.invokedAt,
       returnedAt: position,
     });
-    if (this.#acknowledged.length > 2 * REMEMBERED) {
-      this.#acknowledged = this.#acknowledged.slice(-REMEMBERED);
+    if (this.#acknowledged.length > 2 * RECENT_WRITES_MAX) {
+      this.#acknowledged = this.#acknowledged.slice(-RECENT_WRITES_MAX);
     }
   }
 

@@ -2,7 +2,7 @@ import { makeRandom } from '../../../lib/prng.ts';
 import { LAYOUT_FIELDS, type HistoryOptions } from './history.ts';
 
 /** One history of the checker benchmark. */
-export interface Row {
+export interface BenchmarkRow {
   readonly name: string;
   readonly options: HistoryOptions;
   readonly valid: boolean;
@@ -19,7 +19,7 @@ export interface Row {
   readonly ratioMax?: number;
 }
 
-interface Draft {
+interface RowTemplate {
   readonly name: string;
   readonly options: Omit<HistoryOptions, 'seed' | 'violationAt'>;
   /**
@@ -39,8 +39,8 @@ const register = { object: 'register', keys: 0 } as const;
 const cas5 = { ...register, values: 5, casShare: 1 / 3 } as const;
 const ends = [undefined, 0.99] as const;
 
-const DRAFTS: readonly Draft[] = [
-  ...[10, 30, 100].map((clients): Draft => ({
+const TEMPLATES: readonly RowTemplate[] = [
+  ...[10, 30, 100].map((clients): RowTemplate => ({
     name: `unique ${clients} clients 1M`,
     options: { ...register, operations: 1000 * K, clients },
     violations: [undefined, 0.1, 0.5, 0.99],
@@ -76,7 +76,7 @@ const DRAFTS: readonly Draft[] = [
     options: { ...register, operations: K, clients: 20 },
     porcupine: [Infinity, Infinity],
   },
-  ...[0.01, 0.05].map((crashRate): Draft => ({
+  ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `unique ${100 * crashRate}% crashed 10k`,
     options: { ...register, operations: 10 * K, clients: 10, crashRate },
     limit: { seconds: 0.5, mebibytes: MEBIBYTES },
@@ -114,7 +114,7 @@ const DRAFTS: readonly Draft[] = [
     limit: { seconds: 1.5, mebibytes: MEBIBYTES },
     porcupine: [NaN, Infinity],
   },
-  ...[0.01, 0.05].map((crashRate): Draft => ({
+  ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `cas ${100 * crashRate}% crashed 1k`,
     options: { ...cas5, operations: K, clients: 10, crashRate },
     limit: { seconds: 1, mebibytes: MEBIBYTES },
@@ -126,7 +126,7 @@ const DRAFTS: readonly Draft[] = [
     limit: { seconds: 3, mebibytes: MEBIBYTES },
     porcupine: [9.5, NaN],
   },
-  ...(['table', 'table of events'] as const).map((layout): Draft => ({
+  ...(['table', 'table of events'] as const).map((layout): RowTemplate => ({
     name: `${layout} 10M`,
     options: { ...register, operations: 10_000 * K, clients: 10, keys: 100, layout },
     violations: [undefined],
@@ -174,7 +174,7 @@ const DRAFTS: readonly Draft[] = [
     porcupine: [Infinity, Infinity],
     isOpen: true,
   },
-  ...[0.01, 0.05].map((crashRate): Draft => ({
+  ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `open: cas ${100 * crashRate}% crashed 10k`,
     options: { ...cas5, operations: 10 * K, clients: 10, crashRate },
     porcupine: crashRate === 0.01 ? [0.4, Infinity] : [Infinity, Infinity],
@@ -183,9 +183,9 @@ const DRAFTS: readonly Draft[] = [
 ];
 
 /** Builds all rows of the benchmark, with histories from this seed. */
-export function ladder(seed: number): readonly Row[] {
-  return DRAFTS.flatMap(({ name, options, limit, porcupine, isOpen = false, violations }) =>
-    (violations ?? [undefined, 0.5]).map((violationAt, i): Row => {
+export function buildMatrix(seed: number): readonly BenchmarkRow[] {
+  return TEMPLATES.flatMap(({ name, options, limit, porcupine, isOpen = false, violations }) =>
+    (violations ?? [undefined, 0.5]).map((violationAt, i): BenchmarkRow => {
       const known = porcupine?.[i];
       return {
         name: violationAt === undefined ? name : `${name}, violation at ${100 * violationAt}%`,
@@ -205,10 +205,10 @@ const ORDERS = 20;
  * Builds rows for one history in foreign JSON layouts: random field orders, with and without an
  * index.
  */
-export function layouts(seed: number): readonly Row[] {
+export function buildLayoutRows(seed: number): readonly BenchmarkRow[] {
   const random = makeRandom(seed).fork('layouts');
   return Array.from({ length: ORDERS }, () => random.shuffle(LAYOUT_FIELDS)).flatMap((order, i) =>
-    [true, false].map((hasIndex): Row => {
+    [true, false].map((hasIndex): BenchmarkRow => {
       const layout = { order: order.filter((name) => hasIndex || name !== 'index') };
       return {
         name: `layouts: order ${i + 1} ${hasIndex ? 'with' : 'without'} index`,

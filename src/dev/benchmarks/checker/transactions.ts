@@ -12,7 +12,7 @@ interface List {
   readonly key: number;
   readonly values: number[];
   /** The number of appends that have been invoked. */
-  begun: number;
+  invoked: number;
 }
 
 interface Step {
@@ -29,9 +29,9 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
   const { operations: transactions, clients, violationAt } = options;
   const random = makeRandom(options.seed);
   const calls: (readonly Step[] | undefined)[] = Array.from({ length: clients }, () => undefined);
-  const lists = Array.from({ length: KEYS }, (_, key): List => ({ key, values: [], begun: 0 }));
+  const lists = Array.from({ length: KEYS }, (_, key): List => ({ key, values: [], invoked: 0 }));
   let keys = KEYS;
-  let [begun, ended, index] = [0, 0, 0];
+  let [invoked, ended, index] = [0, 0, 0];
   let isPlanted = violationAt === undefined;
   let text = '';
   const add = (type: string, process: number, value: readonly string[]): void => {
@@ -41,14 +41,14 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
     index++;
   };
   const draw = (): Step => {
-    const place = random.integer(0, KEYS - 1);
-    const list = defined(lists[place], 'a list at each place');
+    const slot = random.integer(0, KEYS - 1);
+    const list = defined(lists[slot], 'a list at each place');
     if (random.float() < 0.5) return { list, value: undefined };
-    list.begun++;
-    if (list.begun === APPENDS_MAX) lists[place] = { key: keys++, values: [], begun: 0 };
-    return { list, value: list.begun };
+    list.invoked++;
+    if (list.invoked === APPENDS_MAX) lists[slot] = { key: keys++, values: [], invoked: 0 };
+    return { list, value: list.invoked };
   };
-  const answer = ({ list: { key, values }, value }: Step): string => {
+  const applyStep = ({ list: { key, values }, value }: Step): string => {
     if (value !== undefined) {
       values.push(value);
       return `["append",${key},${value}]`;
@@ -62,17 +62,17 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
     const process = random.integer(0, clients - 1);
     const call = calls[process];
     if (call !== undefined) {
-      add('ok', process, call.map(answer));
+      add('ok', process, call.map(applyStep));
       calls[process] = undefined;
       ended++;
-    } else if (begun < transactions) {
+    } else if (invoked < transactions) {
       const steps = Array.from({ length: STEPS }, draw);
-      const asked = steps.map(({ list: { key }, value }) =>
+      const invocation = steps.map(({ list: { key }, value }) =>
         value === undefined ? `["r",${key},null]` : `["append",${key},${value}]`,
       );
-      add('invoke', process, asked);
+      add('invoke', process, invocation);
       calls[process] = steps;
-      begun++;
+      invoked++;
     }
     if (text.length < CHUNK) continue;
     yield text;

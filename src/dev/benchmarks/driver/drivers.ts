@@ -5,7 +5,7 @@ import { PAPER_RULES } from '../../../raft/core/rules.ts';
 import { nodeId, type NodeId } from '../../../raft/core/types.ts';
 import { Driver } from '../../../raft/driver/driver.ts';
 import type { Disk, Scheduler } from '../../../raft/driver/ports.ts';
-import type { Answer, Request } from '../../../raft/driver/requests.ts';
+import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
 import { Timeline } from './timeline.ts';
 
 const MS = 1_000_000;
@@ -45,7 +45,7 @@ export class BenchDrivers {
   turns = 0;
   messages = 0;
   syncs = 0;
-  readonly answers: Record<Answer['type'], number> = { ok: 0, refused: 0, unknown: 0 };
+  readonly responses: Record<StoreResponse['type'], number> = { ok: 0, refused: 0, unknown: 0 };
 
   constructor(options: DriversOptions) {
     this.#options = options;
@@ -72,7 +72,7 @@ export class BenchDrivers {
     const random = this.#random.fork('clients');
     const interval = 1e9 / this.#options.operationsPerSecond;
     const untilNs = this.timeline.nowNs + seconds * 1e9;
-    const count = (answer: Answer): void => void (this.answers[answer.type] += 1);
+    const count = (answer: StoreResponse): void => void (this.responses[answer.type] += 1);
     const next = (): void => {
       const driver = defined(this.#drivers.get(random.pick(this.#ids)), 'all are up');
       driver.submit(drawRequest(random), count);

@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import { median } from '../checker/measure.ts';
 import { BenchDrivers, type Traffic } from './drivers.ts';
-import { stagesOf } from './stages.ts';
+import { buildStages } from './stages.ts';
 
 const { values } = parseArgs({
   options: {
@@ -35,7 +35,7 @@ async function measureWhole(): Promise<{ readonly ns: number; readonly drivers: 
   return { ns: cpuNs() - before, drivers };
 }
 
-function say(name: string, value: number, unit: string): void {
+function printRow(name: string, value: number, unit: string): void {
   process.stdout.write(`${name.padEnd(34)} ${String(Math.round(value)).padStart(9)} ${unit}\n`);
 }
 
@@ -46,26 +46,26 @@ for (let round = 0; round < given.rounds; round++) measured.push(await measureWh
 const ns = median(measured.map((run) => run.ns));
 const last = measured.at(-1)?.drivers;
 if (last === undefined) throw new Error('--rounds must be at least 1');
-const operations = last.answers.ok + last.answers.refused + last.answers.unknown;
-say('operations', operations, '');
-say('  successful', last.answers.ok, '');
-say('driver turns', last.turns, '');
-say('messages', last.messages, '');
-say('syncs', last.syncs, '');
-say('simulated seconds per CPU second', (given.seconds * 1e9) / ns, '');
-say('an operation', ns / operations, 'ns');
-say('a turn', ns / last.turns, 'ns');
+const operations = last.responses.ok + last.responses.refused + last.responses.unknown;
+printRow('operations', operations, '');
+printRow('  successful', last.responses.ok, '');
+printRow('driver turns', last.turns, '');
+printRow('messages', last.messages, '');
+printRow('syncs', last.syncs, '');
+printRow('simulated seconds per CPU second', (given.seconds * 1e9) / ns, '');
+printRow('an operation', ns / operations, 'ns');
+printRow('a turn', ns / last.turns, 'ns');
 
 const traffic: Traffic = { messages: [], batches: [] };
 const recorded = new BenchDrivers({ ...given, traffic });
 await recorded.start();
 await recorded.work(Math.min(given.seconds, 60));
-for (const { name, count, run } of stagesOf(traffic)) {
+for (const { name, count, run } of buildStages(traffic)) {
   const times: number[] = [];
   for (let round = 0; round < 12; round++) {
     const before = cpuNs();
     run();
     times.push(cpuNs() - before);
   }
-  say(name, median(times.slice(2)) / count, 'ns');
+  printRow(name, median(times.slice(2)) / count, 'ns');
 }

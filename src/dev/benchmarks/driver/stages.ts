@@ -19,11 +19,11 @@ export interface TimedStage {
 
 const BATCH_HEADER_BYTES = 26;
 
-export function stagesOf(traffic: Traffic): readonly TimedStage[] {
+export function buildStages(traffic: Traffic): readonly TimedStage[] {
   const { messages, batches } = traffic;
   const decoded = messages.map(decodePeerMessage);
   const payloads = batches.map((bytes) => bytes.subarray(BATCH_HEADER_BYTES));
-  const commands = decoded.flatMap(commandsOf);
+  const commands = decoded.flatMap(extractCommands);
   return [
     stage('decode a message', messages, decodePeerMessage),
     stage('encode a message', decoded, encodePeerMessage),
@@ -36,7 +36,7 @@ export function stagesOf(traffic: Traffic): readonly TimedStage[] {
   ];
 }
 
-function commandsOf(peerMessage: PeerMessage): readonly Uint8Array[] {
+function extractCommands(peerMessage: PeerMessage): readonly Uint8Array[] {
   if (peerMessage.type !== 'raft' || peerMessage.message.type !== 'append-entries') return [];
   return peerMessage.message.entries
     .filter(({ kind }) => kind === 'command')

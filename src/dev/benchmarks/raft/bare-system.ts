@@ -11,13 +11,13 @@ export async function startBareSystem(options: {
   readonly port: number;
   readonly requestsFor: (operation: Operation) => readonly HttpRequest[];
   /** The response bodies of a real node. */
-  readonly answers: { readonly write: string; readonly read: string };
+  readonly responses: { readonly write: string; readonly read: string };
 }): Promise<System> {
-  const { directory, port, answers, requestsFor } = options;
+  const { directory, port, responses, requestsFor } = options;
   const server = await startCeiling({
     directory,
     port,
-    answers: { GET: answers.read, PUT: answers.write },
+    answers: { GET: responses.read, PUT: responses.write },
   });
   return {
     name: 'bare node:http',

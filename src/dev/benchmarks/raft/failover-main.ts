@@ -31,22 +31,22 @@ if (values.help) {
   process.exit(0);
 }
 
-function countOf(name: string, text: string): number {
+function parseCount(name: string, text: string): number {
   const value = Number(text);
   if (value >= 0) return value;
   process.stderr.write(`--${name} takes a number, not ${text}\n${HELP}`);
   return process.exit(64);
 }
 
-const kills = countOf('kills', values.kills ?? (values.short ? '5' : '30'));
-const transfers = countOf('transfers', values.transfers ?? (values.short ? '2' : '10'));
-const deadlineMs = performance.now() + 60_000 * countOf('minutes', values.minutes);
-const SIGNIFICANT = 0.05;
+const kills = parseCount('kills', values.kills ?? (values.short ? '5' : '30'));
+const transfers = parseCount('transfers', values.transfers ?? (values.short ? '2' : '10'));
+const deadlineMs = performance.now() + 60_000 * parseCount('minutes', values.minutes);
+const SIGNIFICANCE_LEVEL = 0.05;
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 /** The measurements of one system in milliseconds, in chronological order. */
-interface Taken {
+interface FailoverTimes {
   readonly kills: number[];
   readonly transfers: number[];
   readonly calm: number[];
@@ -57,11 +57,14 @@ interface Taken {
 /** Alternates between the systems, so that noise affects all alike. */
 async function measure(
   systems: readonly ClusterSystem[],
-): Promise<ReadonlyMap<ClusterSystem, Taken>> {
-  const taken = new Map<ClusterSystem, Taken>();
+): Promise<ReadonlyMap<ClusterSystem, FailoverTimes>> {
+  const taken = new Map<ClusterSystem, FailoverTimes>();
   for (const nodes of systems)
     taken.set(nodes, { kills: [], transfers: [], calm: [], refused: [] });
-  const inTurn = async (count: number, act: (nodes: ClusterSystem, to: Taken) => Promise<void>) => {
+  const inTurn = async (
+    count: number,
+    act: (nodes: ClusterSystem, to: FailoverTimes) => Promise<void>,
+  ) => {
     for (let i = 0; i < count && performance.now() < deadlineMs; i++) {
       for (const [nodes, to] of taken) await act(nodes, to);
     }
@@ -94,26 +97,26 @@ function row(name: string, measured: readonly number[]): string {
 }
 
 endOnSignals();
-await using clusters = await bringUp({ log: say });
+await using clusters = await bringUp({ log: print });
 const { gong, etcd } = clusters;
 const taken = await measure(etcd === undefined ? [gong] : [gong, etcd]);
 const [ours, theirs] = [...taken.values()];
 if (ours === undefined) throw new Error('our nodes were measured');
 
-say('heartbeat 100 ms; election timeout 1000..2000 ms, as etcd draws it from 1000 ms\n');
-say(' '.repeat(44) + ['n', 'min', 'median', 'p90', 'max'].map((h) => h.padStart(9)).join(''));
+print('heartbeat 100 ms; election timeout 1000..2000 ms, as etcd draws it from 1000 ms\n');
+print(' '.repeat(44) + ['n', 'min', 'median', 'p90', 'max'].map((h) => h.padStart(9)).join(''));
 for (const [nodes, { kills: killed, transfers: handed, calm, refused }] of taken) {
-  say(row(`${nodes.name}: without a leader after kill -9, ms`, killed));
-  if (refused.length > 0) say(`${nodes.name}: ${refused.length} transfers failed`);
+  print(row(`${nodes.name}: without a leader after kill -9, ms`, killed));
+  if (refused.length > 0) print(`${nodes.name}: ${refused.length} transfers failed`);
   if (handed.length === 0) continue;
-  say(row(`${nodes.name}: gap in writes in a transfer, ms`, handed));
-  say(row(`${nodes.name}: longest gap before it, ms`, calm));
+  print(row(`${nodes.name}: gap in writes in a transfer, ms`, handed));
+  print(row(`${nodes.name}: longest gap before it, ms`, calm));
 }
 const isEnough = ours.kills.length > 0 && theirs !== undefined && theirs.kills.length > 0;
 const test = isEnough ? testGreater(ours.kills, theirs.kills) : undefined;
-const isLonger = test !== undefined && test.pValue < SIGNIFICANT;
+const isLonger = test !== undefined && test.pValue < SIGNIFICANCE_LEVEL;
 if (test !== undefined) {
-  say(
+  print(
     `\n${isLonger ? 'MISSED' : 'met   '} ours is ${isLonger ? '' : 'not '}significantly longer: ` +
       `p = ${test.pValue.toFixed(3)} (Mann-Whitney, one-sided), longer than etcd's in ` +
       `${Math.round(100 * test.shareGreater)} % of all pairs`,
@@ -122,6 +125,6 @@ if (test !== undefined) {
 mkdirSync(path.dirname(values.json), { recursive: true });
 const byName = Object.fromEntries([...taken].map(([nodes, found]) => [nodes.name, found]));
 writeFileSync(values.json, `${JSON.stringify({ milliseconds: byName, test }, null, 1)}\n`);
-say(values.json);
+print(values.json);
 const isWhole = [...taken.values()].every(({ refused }) => refused.length === 0);
 process.exitCode = isLonger || !isWhole ? 1 : 0;

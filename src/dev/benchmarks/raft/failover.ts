@@ -19,14 +19,14 @@ export async function killLeader(system: ClusterSystem): Promise<number> {
   const { leader, followers, urls } = await findRoles(system);
   const requests = system.requestsFor('write');
   using writer = new SteadyWriter({ urls, requests, everyMs: KILL_WRITES_EVERY_MS });
-  await inTime(writer.nextAcknowledged(performance.now()));
+  await withTimeout(writer.nextAcknowledged(performance.now()));
   // The random delay places the kill anywhere between two heartbeats.
   await sleep(200 + Math.random() * 200);
-  writer.turnTo(followers.map((node) => nodes.cluster.url(node)));
+  writer.setUrls(followers.map((node) => nodes.cluster.url(node)));
   // The signal is sent directly, because a request to the supervisor would delay it.
   process.kill(defined(nodes.cluster.processes.pid(leader), 'the leader runs'), 'SIGKILL');
   const killedMs = performance.now();
-  const { acknowledgedMs } = await inTime(writer.nextAcknowledged(killedMs));
+  const { acknowledgedMs } = await withTimeout(writer.nextAcknowledged(killedMs));
   await nodes.cluster.processes.start(leader);
   await nodes.leader();
   return acknowledgedMs - killedMs;
@@ -43,7 +43,7 @@ export async function transferLeader(
   const { leader, followers, urls } = await findRoles(system);
   const requests = system.requestsFor('write');
   using writer = new SteadyWriter({ urls, requests, everyMs: TRANSFER_WRITES_EVERY_MS });
-  await inTime(writer.nextAcknowledged(performance.now()));
+  await withTimeout(writer.nextAcknowledged(performance.now()));
   await sleep(500);
   const fromMs = performance.now();
   await sleep(500);
@@ -52,7 +52,7 @@ export async function transferLeader(
   const outcome = await target.admin?.transferLeadership?.(cluster.url(leader), to, 5 * SECOND);
   if (outcome?.type !== 'done') throw new Error(JSON.stringify(outcome));
   await sleep(500);
-  await inTime(writer.nextAcknowledged(performance.now()));
+  await withTimeout(writer.nextAcknowledged(performance.now()));
   const times = writer.acknowledged.map(({ acknowledgedMs }) => acknowledgedMs);
   return {
     gapMs: longestGapMs(times.filter((at) => at > beforeMs - 100)),
@@ -70,7 +70,7 @@ async function findRoles({ nodes }: ClusterSystem): Promise<{
   return { leader, followers, urls: [leader, ...followers].map((node) => nodes.cluster.url(node)) };
 }
 
-async function inTime<T>(promise: Promise<T>): Promise<T> {
+async function withTimeout<T>(promise: Promise<T>): Promise<T> {
   const cancelled = new AbortController();
   const late = sleep(LIMIT_MS, undefined, { signal: cancelled.signal }).then(() => {
     throw new Error(`no write succeeded for ${LIMIT_MS} ms`);

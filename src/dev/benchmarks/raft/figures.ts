@@ -3,7 +3,7 @@ import type { Measurement } from './load.ts';
 import type { Operation } from './system.ts';
 
 /** One operation at one number of connections. */
-export interface Cell {
+export interface LoadCombination {
   readonly operation: Operation;
   readonly connections: number;
 }
@@ -34,14 +34,14 @@ export interface Spread {
 }
 
 /** Returns the median and the extremes, or undefined for an empty list. */
-export function spreadOf(numbers: readonly number[]): Spread | undefined {
+export function computeSpread(numbers: readonly number[]): Spread | undefined {
   if (numbers.length === 0) return undefined;
   return { median: median(numbers), min: Math.min(...numbers), max: Math.max(...numbers) };
 }
 
 /** The aggregated repetitions of one combination. */
-export interface CellFigures {
-  readonly cell: Cell;
+export interface CombinationFigures {
+  readonly combination: LoadCombination;
   /** The number of repetitions used: the undisturbed ones, or all if there are none. */
   readonly counted: number;
   readonly quiet: number;
@@ -57,38 +57,41 @@ export interface CellFigures {
 }
 
 /** Aggregates at least one repetition. */
-export function figuresOf(cell: Cell, repetitions: readonly Repetition[]): CellFigures {
+export function aggregateRepetitions(
+  combination: LoadCombination,
+  repetitions: readonly Repetition[],
+): CombinationFigures {
   const quiet = repetitions.filter(isQuiet);
   const counted = quiet.length > 0 ? quiet : repetitions;
   const toEtcd = (field: 'requestsPerSecond' | 'p99Ms'): Spread | undefined =>
-    spreadOf(
+    computeSpread(
       counted.flatMap(({ gong, etcd }) => (etcd === undefined ? [] : gong[field] / etcd[field])),
     );
   const etcds = counted.flatMap(({ etcd }) => etcd ?? []);
   const others = counted.flatMap(({ other }) => other ?? []);
   return {
-    cell,
+    combination,
     counted: counted.length,
     quiet: quiet.length,
-    gong: medianOf(counted.map(({ gong }) => gong)),
-    etcd: etcds.length === 0 ? undefined : medianOf(etcds),
-    other: others.length === 0 ? undefined : medianOf(others),
-    bare: medianOf(counted.map(({ bare }) => bare)),
+    gong: medianMeasurement(counted.map(({ gong }) => gong)),
+    etcd: etcds.length === 0 ? undefined : medianMeasurement(etcds),
+    other: others.length === 0 ? undefined : medianMeasurement(others),
+    bare: medianMeasurement(counted.map(({ bare }) => bare)),
     throughputToEtcd: toEtcd('requestsPerSecond'),
     p99ToEtcd: toEtcd('p99Ms'),
-    throughputToOther: spreadOf(
+    throughputToOther: computeSpread(
       counted.flatMap(({ gong, other }) =>
         other === undefined ? [] : gong.requestsPerSecond / other.requestsPerSecond,
       ),
     ),
-    throughputToBare: spreadOf(
+    throughputToBare: computeSpread(
       counted.map(({ gong, bare }) => gong.requestsPerSecond / bare.requestsPerSecond),
     ),
   };
 }
 
 /** Takes the median of each field separately. */
-function medianOf(measurements: readonly Measurement[]): Measurement {
+function medianMeasurement(measurements: readonly Measurement[]): Measurement {
   const of = (read: (one: Measurement) => number): number => median(measurements.map(read));
   const synced = measurements.flatMap(({ requestsPerSync }) => requestsPerSync ?? []);
   return {

@@ -1,27 +1,27 @@
 import { assertNever } from '../../../lib/assert.ts';
-import type { Cell, CellFigures } from './figures.ts';
+import type { LoadCombination, CombinationFigures } from './figures.ts';
 import { formatPercent } from '../../../lib/text.ts';
 
 export interface Goal {
-  readonly says: string;
+  readonly text: string;
   /** Whether missing the goal fails the benchmark. */
-  readonly isMust: boolean;
+  readonly isRequired: boolean;
   readonly isMet: boolean;
 }
 
-interface Wanted {
+interface TargetRatios {
   readonly throughput: number;
   readonly p99: number | undefined;
 }
 
 /** The targets for writes, as ratios to etcd, by number of connections. */
-const WRITES: Readonly<Record<number, Wanted>> = {
+const WRITES: Readonly<Record<number, TargetRatios>> = {
   1: { throughput: 2, p99: 0.6 },
   16: { throughput: 3.3, p99: 0.4 },
   64: { throughput: 3.8, p99: 0.35 },
   256: { throughput: 4, p99: 0.4 },
 };
-const LINEARIZABLE_READS: Readonly<Record<number, Wanted>> = {
+const LINEARIZABLE_READS: Readonly<Record<number, TargetRatios>> = {
   1: { throughput: 3, p99: 0.3 },
   16: { throughput: 5.5, p99: 0.3 },
   64: { throughput: 5.5, p99: 0.3 },
@@ -32,100 +32,100 @@ const LINEARIZABLE_READS: Readonly<Record<number, Wanted>> = {
  */
 const STALE_READS = { throughput: 4, ofCeiling: 0.7 };
 /** The required batching of writes. */
-const MUST = { connections: 64, writesPerSync: 25 };
+const BATCHING = { connections: 64, writesPerSync: 25 };
 /** The required throughput of linearizable reads, as a share of the bare server's throughput. */
 const READS_OF_CEILING = 0.75;
 /** Two checkouts of the same commit may differ by this ratio. */
-const SAME = 0.95;
+const SAME_COMMIT_RATIO = 0.95;
 
 /** Evaluates the goals that apply to this combination. */
-export function goalsOf(figures: CellFigures): readonly Goal[] {
-  return [...goalsOfOperation(figures), ...againstOther(figures)];
+export function evaluateGoals(figures: CombinationFigures): readonly Goal[] {
+  return [...evaluateOperationGoals(figures), ...againstOther(figures)];
 }
 
-function goalsOfOperation(figures: CellFigures): readonly Goal[] {
-  const { operation, connections } = figures.cell;
+function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
+  const { operation, connections } = figures.combination;
   switch (operation) {
     case 'write':
-      return [...againstEtcd(figures, WRITES[connections]), ...musts(figures)];
+      return [...againstEtcd(figures, WRITES[connections]), ...evaluateBatching(figures)];
     case 'linearizable read':
       return [
         ...againstEtcd(figures, LINEARIZABLE_READS[connections]),
         ...againstCeiling(figures, READS_OF_CEILING),
       ];
     case 'stale read':
-      return staleReads(figures);
+      return evaluateStaleReads(figures);
     default:
       return assertNever(operation);
   }
 }
 
-function named({ cell }: CellFigures): string {
-  return `${cell.operation}s at ${cell.connections}`;
+function formatCombination({ combination }: CombinationFigures): string {
+  return `${combination.operation}s at ${combination.connections}`;
 }
 
-function againstEtcd(figures: CellFigures, wanted: Wanted | undefined): Goal[] {
+function againstEtcd(figures: CombinationFigures, wanted: TargetRatios | undefined): Goal[] {
   const { throughputToEtcd, p99ToEtcd } = figures;
   if (wanted === undefined || throughputToEtcd === undefined) return [];
   const goals: Goal[] = [
     {
-      says: `${named(figures)}: ${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`,
-      isMust: false,
+      text: `${formatCombination(figures)}: ${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`,
+      isRequired: false,
       isMet: throughputToEtcd.median >= wanted.throughput,
     },
   ];
   if (wanted.p99 === undefined || p99ToEtcd === undefined) return goals;
   goals.push({
-    says: `${named(figures)}: p99 ${p99ToEtcd.median.toFixed(2)} of etcd's, at most ${wanted.p99}`,
-    isMust: false,
+    text: `${formatCombination(figures)}: p99 ${p99ToEtcd.median.toFixed(2)} of etcd's, at most ${wanted.p99}`,
+    isRequired: false,
     isMet: p99ToEtcd.median <= wanted.p99,
   });
   return goals;
 }
 
 /** Returns whether this combination has a required goal. */
-export function hasMust({ operation, connections }: Cell): boolean {
-  return operation === 'write' && connections === MUST.connections;
+export function hasRequiredGoal({ operation, connections }: LoadCombination): boolean {
+  return operation === 'write' && connections === BATCHING.connections;
 }
 
-function againstCeiling(figures: CellFigures, wanted: number): Goal[] {
-  const { throughputToBare, cell } = figures;
-  if (throughputToBare === undefined || cell.connections !== MUST.connections) return [];
+function againstCeiling(figures: CombinationFigures, wanted: number): Goal[] {
+  const { throughputToBare, combination } = figures;
+  if (throughputToBare === undefined || combination.connections !== BATCHING.connections) return [];
   const share = throughputToBare.median;
   return [
     {
-      says: `${named(figures)}: ${formatPercent(share, 0)} of the ceiling, at least ${formatPercent(wanted, 0)}`,
-      isMust: true,
+      text: `${formatCombination(figures)}: ${formatPercent(share, 0)} of the ceiling, at least ${formatPercent(wanted, 0)}`,
+      isRequired: true,
       isMet: share >= wanted,
     },
   ];
 }
 
-function againstOther(figures: CellFigures): Goal[] {
+function againstOther(figures: CombinationFigures): Goal[] {
   const ratio = figures.throughputToOther?.median;
   if (ratio === undefined) return [];
   return [
     {
-      says: `${named(figures)}: ${ratio.toFixed(2)} of the other Gong's throughput, at least ${SAME}`,
-      isMust: true,
-      isMet: ratio >= SAME,
+      text: `${formatCombination(figures)}: ${ratio.toFixed(2)} of the other Gong's throughput, at least ${SAME_COMMIT_RATIO}`,
+      isRequired: true,
+      isMet: ratio >= SAME_COMMIT_RATIO,
     },
   ];
 }
 
-function musts(figures: CellFigures): Goal[] {
-  if (!hasMust(figures.cell)) return [];
+function evaluateBatching(figures: CombinationFigures): Goal[] {
+  if (!hasRequiredGoal(figures.combination)) return [];
   const { requestsPerSync = 0 } = figures.gong;
   return [
     {
-      says: `${named(figures)}: ${requestsPerSync.toFixed(1)} writes per fsync, at least ${MUST.writesPerSync}`,
-      isMust: true,
-      isMet: requestsPerSync >= MUST.writesPerSync,
+      text: `${formatCombination(figures)}: ${requestsPerSync.toFixed(1)} writes per fsync, at least ${BATCHING.writesPerSync}`,
+      isRequired: true,
+      isMet: requestsPerSync >= BATCHING.writesPerSync,
     },
   ];
 }
 
-function staleReads(figures: CellFigures): Goal[] {
+function evaluateStaleReads(figures: CombinationFigures): Goal[] {
   const { throughputToEtcd, throughputToBare } = figures;
   if (throughputToBare === undefined) return [];
   const ceiling = `${formatPercent(throughputToBare.median, 0)} of the ceiling`;
@@ -133,10 +133,10 @@ function staleReads(figures: CellFigures): Goal[] {
     throughputToEtcd === undefined ? '' : `${throughputToEtcd.median.toFixed(2)} × etcd's and `;
   return [
     {
-      says:
-        `${named(figures)}: ${ratio}${ceiling}; wanted ${STALE_READS.throughput} × ` +
+      text:
+        `${formatCombination(figures)}: ${ratio}${ceiling}; wanted ${STALE_READS.throughput} × ` +
         `or ${100 * STALE_READS.ofCeiling} %`,
-      isMust: false,
+      isRequired: false,
       isMet:
         (throughputToEtcd?.median ?? 0) >= STALE_READS.throughput ||
         throughputToBare.median >= STALE_READS.ofCeiling,

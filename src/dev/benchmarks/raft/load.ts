@@ -1,4 +1,4 @@
-import { cpuSecondsOf, cpuSecondsOfMachine } from '../../../lib/processes/use.ts';
+import { readCpuSeconds, cpuSecondsOfMachine } from '../../../lib/processes/usage.ts';
 import { loadByHttp } from '../../../experiments/bench/load/http-load.ts';
 import type { Operation, System } from './system.ts';
 
@@ -12,7 +12,7 @@ export interface LoadOptions {
    * Whether the requests are divided among the connections. By default each connection sends all of
    * them.
    */
-  readonly isDealt?: boolean;
+  readonly isDivided?: boolean;
 }
 
 export interface Measurement {
@@ -33,7 +33,7 @@ export interface Measurement {
 
 /** Measures one system under a closed-loop load from this process. */
 export async function measureLoad(system: System, options: LoadOptions): Promise<Measurement> {
-  const { operation, connections, leadInMs, measuredMs, isDealt = false } = options;
+  const { operation, connections, leadInMs, measuredMs, isDivided = false } = options;
   const requests = system.requestsFor(operation);
   const syncs = (): Promise<number | undefined> | undefined =>
     operation === 'write' ? system.syncs() : undefined;
@@ -51,7 +51,8 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   } = await loadByHttp({
     url: await system.leaderUrl(),
     connections,
-    requestsOf: (connection) => (isDealt ? shareOf(requests, connection, connections) : requests),
+    requestsOf: (connection) =>
+      isDivided ? selectShare(requests, connection, connections) : requests,
     leadInMs,
     measuredMs,
     async begin() {
@@ -67,7 +68,7 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   const serverSeconds = after.server - before.server;
   const generatorSeconds = after.generator - before.generator;
   const others = after.machine - before.machine - serverSeconds - generatorSeconds;
-  const synced = syncsOf(syncsBefore, syncsAfter);
+  const synced = countSyncs(syncsBefore, syncsAfter);
   return {
     requestsPerSecond: count / seconds,
     p50Ms: latency.quantileNs(0.5) / 1e6,
@@ -83,7 +84,7 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   };
 }
 
-function shareOf<T>(all: readonly T[], connection: number, connections: number): readonly T[] {
+function selectShare<T>(all: readonly T[], connection: number, connections: number): readonly T[] {
   return all.filter((_, i) => i % connections === connection);
 }
 
@@ -96,13 +97,13 @@ function readClocks(system: System): {
   const { user, system: kernel } = process.cpuUsage();
   return {
     atMs: performance.now(),
-    server: system.pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0),
+    server: system.pids.reduce((sum, pid) => sum + readCpuSeconds(pid), 0),
     generator: (user + kernel) / 1e6,
     machine: cpuSecondsOfMachine(),
   };
 }
 
-function syncsOf(before: number | undefined, after: number | undefined): number | undefined {
+function countSyncs(before: number | undefined, after: number | undefined): number | undefined {
   return before === undefined || after === undefined || after <= before
     ? undefined
     : after - before;

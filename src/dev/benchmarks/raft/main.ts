@@ -5,11 +5,17 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { startBareSystem } from './bare-system.ts';
 import { bringUp, endOnSignals, etcdVersion, RESULTS } from './bring-up.ts';
-import { type Cell, type CellFigures, figuresOf, isQuiet, OTHERS_CORES_MAX } from './figures.ts';
-import { goalsOf, hasMust } from './goals.ts';
+import {
+  type LoadCombination,
+  type CombinationFigures,
+  aggregateRepetitions,
+  isQuiet,
+  OTHERS_CORES_MAX,
+} from './figures.ts';
+import { evaluateGoals, hasRequiredGoal } from './goals.ts';
 import { measureLoad } from './load.ts';
 import { measureRounds, type Systems } from './rounds.ts';
-import { GATEWAY_NOTE, tableHead, tableRows } from './table.ts';
+import { GATEWAY_NOTE, formatTableHead, formatTableRows } from './table.ts';
 import { type Operation, OPERATIONS, type System } from './system.ts';
 import { claimPorts } from '../../../clusters/local/ports.ts';
 import { defined } from '../../../lib/assert.ts';
@@ -52,16 +58,16 @@ function usage(what: string): never {
   process.exit(64);
 }
 
-function numberOf(name: string, text: string): number {
+function parsePositive(name: string, text: string): number {
   const value = Number(text);
   return value > 0 ? value : usage(`--${name} takes a number above 0, not ${text}`);
 }
 
-const repetitions = numberOf('repetitions', values.repetitions ?? (values.short ? '1' : '5'));
-const seconds = numberOf('seconds', values.seconds ?? (values.short ? '1' : '2'));
+const repetitions = parsePositive('repetitions', values.repetitions ?? (values.short ? '1' : '5'));
+const seconds = parsePositive('seconds', values.seconds ?? (values.short ? '1' : '2'));
 const connections = (values.connections ?? (values.short ? '1,64' : '1,16,64,256'))
   .split(',')
-  .map((text) => numberOf('connections', text));
+  .map((text) => parsePositive('connections', text));
 const operations = values.operations
   .split(',')
   .map(
@@ -69,15 +75,15 @@ const operations = values.operations
       OPERATIONS.find((known) => known === text) ??
       usage(`--operations takes some of ${OPERATIONS.join(', ')}, not ${text}`),
   );
-const chosen: readonly Cell[] = operations.flatMap((operation) =>
+const chosen: readonly LoadCombination[] = operations.flatMap((operation) =>
   connections.map((count) => ({ operation, connections: count })),
 );
 /** Combinations with a required goal are measured twice in each round. */
-const cells: readonly Cell[] = [...chosen, ...chosen.filter(hasMust)];
-const deadlineMs = performance.now() + 60_000 * numberOf('minutes', values.minutes);
+const combinations: readonly LoadCombination[] = [...chosen, ...chosen.filter(hasRequiredGoal)];
+const deadlineMs = performance.now() + 60_000 * parsePositive('minutes', values.minutes);
 const PROFILES = path.join(RESULTS, 'bench-raft-profiles');
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (values.against !== undefined && !existsSync(path.join(values.against, 'node_modules'))) {
   usage(`${values.against} is not an installed checkout of Gong: run npm ci there`);
@@ -107,9 +113,9 @@ async function warmUp({ gong, etcd, other, bare }: Systems): Promise<void> {
   }
 }
 
-async function measure(): Promise<readonly CellFigures[]> {
+async function measure(): Promise<readonly CombinationFigures[]> {
   await using clusters = await bringUp({
-    log: say,
+    log: print,
     against: values.against,
     ...(values.profile ? { execArgv: ['--cpu-prof', `--cpu-prof-dir=${PROFILES}`] } : {}),
   });
@@ -119,18 +125,18 @@ async function measure(): Promise<readonly CellFigures[]> {
     directory: clusters.directory,
     port: defined(claimed.ports[0], 'one port was claimed'),
     requestsFor: (operation) => gong.requestsFor(operation),
-    answers: await fill(gong),
+    responses: await fill(gong),
   });
   const systems = { gong, etcd, other, bare };
   await warmUp(systems);
   const found = await measureRounds(systems, {
-    cells,
+    combinations,
     repetitions,
     // New connections deoptimize the servers' code, so each measurement needs a lead-in.
     leadInMs: values.short ? 200 : 1000,
     measuredMs: 1000 * seconds,
     deadlineMs,
-    told: (cell, repetition) => {
+    onRepetition: (cell, repetition) => {
       const { gong: ours, etcd: theirs } = repetition;
       const rate = (of: typeof theirs): string => of?.requestsPerSecond.toFixed(0) ?? '-';
       process.stderr.write(
@@ -140,7 +146,7 @@ async function measure(): Promise<readonly CellFigures[]> {
     },
   });
   save(found);
-  return [...found].map(([cell, list]) => figuresOf(cell, list));
+  return [...found].map(([cell, list]) => aggregateRepetitions(cell, list));
 }
 
 function save(found: Awaited<ReturnType<typeof measureRounds>>): void {
@@ -151,7 +157,7 @@ function save(found: Awaited<ReturnType<typeof measureRounds>>): void {
   };
   const versions = { node: process.version, etcd: etcdVersion() };
   const measured = [...found].map(([cell, list]) => ({
-    ...figuresOf(cell, list),
+    ...aggregateRepetitions(cell, list),
     repetitions: list,
   }));
   const text = JSON.stringify(
@@ -164,21 +170,21 @@ function save(found: Awaited<ReturnType<typeof measureRounds>>): void {
 
 endOnSignals();
 const all = await measure();
-say(tableHead());
-for (const figures of all) say(tableRows(figures));
-say(`\n${GATEWAY_NOTE}`);
-say('The ceiling is a bare node:http server that returns the same bodies under the same load.');
+print(formatTableHead());
+for (const figures of all) print(formatTableRows(figures));
+print(`\n${GATEWAY_NOTE}`);
+print('The ceiling is a bare node:http server that returns the same bodies under the same load.');
 if (all.some(({ quiet }) => quiet === 0)) {
-  say(`*  other programs used more than ${OTHERS_CORES_MAX} cores in every repetition`);
+  print(`*  other programs used more than ${OTHERS_CORES_MAX} cores in every repetition`);
 }
-const goals = all.flatMap(goalsOf);
-for (const { says, isMust, isMet } of goals) {
-  say(`${isMet ? 'met   ' : 'MISSED'} ${isMust ? 'must  ' : 'target'} ${says}`);
+const goals = all.flatMap(evaluateGoals);
+for (const { text, isRequired, isMet } of goals) {
+  print(`${isMet ? 'met   ' : 'MISSED'} ${isRequired ? 'must  ' : 'target'} ${text}`);
 }
 const failures = all.reduce(
   (sum, { gong, etcd, bare }) => sum + gong.failures + (etcd?.failures ?? 0) + bare.failures,
   0,
 );
-if (failures > 0) say(`${failures} requests failed: the figures are not reliable`);
-say(values.json);
-process.exit(failures > 0 || goals.some(({ isMust, isMet }) => isMust && !isMet) ? 1 : 0);
+if (failures > 0) print(`${failures} requests failed: the figures are not reliable`);
+print(values.json);
+process.exit(failures > 0 || goals.some(({ isRequired, isMet }) => isRequired && !isMet) ? 1 : 0);

@@ -1,5 +1,5 @@
 import { defined } from '../../../lib/assert.ts';
-import { type Cell, isQuiet, type Repetition } from './figures.ts';
+import { type LoadCombination, isQuiet, type Repetition } from './figures.ts';
 import { type LoadOptions, type Measurement, measureLoad } from './load.ts';
 import type { System } from './system.ts';
 
@@ -12,13 +12,13 @@ export interface Systems {
 
 export interface RoundsOptions {
   /** The combinations of one round, in order. A combination may occur several times. */
-  readonly cells: readonly Cell[];
+  readonly combinations: readonly LoadCombination[];
   readonly repetitions: number;
   readonly leadInMs: number;
   readonly measuredMs: number;
   /** No measurement starts after this value of `performance.now()`. */
   readonly deadlineMs: number;
-  readonly told: (cell: Cell, repetition: Repetition) => void;
+  readonly onRepetition: (combination: LoadCombination, repetition: Repetition) => void;
 }
 
 /**
@@ -28,38 +28,41 @@ export interface RoundsOptions {
 export async function measureRounds(
   systems: Systems,
   options: RoundsOptions,
-): Promise<ReadonlyMap<Cell, readonly Repetition[]>> {
-  const { cells, repetitions, deadlineMs } = options;
-  const found = new Map<Cell, Repetition[]>(cells.map((cell) => [cell, []]));
-  const listOf = (cell: Cell): Repetition[] => defined(found.get(cell), 'one for each');
-  const repeat = async (cell: Cell, turn: number): Promise<void> => {
-    const repetition = await measureCell(systems, cell, turn, options);
-    listOf(cell).push(repetition);
-    options.told(cell, repetition);
+): Promise<ReadonlyMap<LoadCombination, readonly Repetition[]>> {
+  const { combinations, repetitions, deadlineMs } = options;
+  const found = new Map<LoadCombination, Repetition[]>(
+    combinations.map((combination) => [combination, []]),
+  );
+  const listOf = (combination: LoadCombination): Repetition[] =>
+    defined(found.get(combination), 'one for each');
+  const repeat = async (combination: LoadCombination, turn: number): Promise<void> => {
+    const repetition = await measureCombination(systems, combination, turn, options);
+    listOf(combination).push(repetition);
+    options.onRepetition(combination, repetition);
   };
   for (let turn = 0; turn < repetitions; turn++) {
-    for (const cell of cells) {
+    for (const combination of combinations) {
       // Every combination is measured at least once, regardless of the deadline.
       if (turn > 0 && performance.now() > deadlineMs) return found;
-      await repeat(cell, turn);
+      await repeat(combination, turn);
     }
   }
   for (let turn = repetitions; turn < 2 * repetitions; turn++) {
-    for (const cell of cells) {
+    for (const combination of combinations) {
       if (performance.now() > deadlineMs) return found;
-      if (listOf(cell).filter(isQuiet).length < repetitions) await repeat(cell, turn);
+      if (listOf(combination).filter(isQuiet).length < repetitions) await repeat(combination, turn);
     }
   }
   return found;
 }
 
-async function measureCell(
+async function measureCombination(
   { gong, etcd, other, bare }: Systems,
-  cell: Cell,
+  combination: LoadCombination,
   turn: number,
   { leadInMs, measuredMs }: RoundsOptions,
 ): Promise<Repetition> {
-  const load: LoadOptions = { ...cell, leadInMs, measuredMs };
+  const load: LoadOptions = { ...combination, leadInMs, measuredMs };
   const measured = new Map<System, Measurement>();
   const order = [gong, other, etcd, bare].filter((system) => system !== undefined);
   const first = turn % order.length;

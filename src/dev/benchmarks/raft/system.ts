@@ -82,7 +82,7 @@ async function startSystem(
       const call =
         operation === 'write' ? { f: 'write', value: VALUE } : { f: 'read', value: null };
       return KEYS.map((key) => {
-        const request = target.requests?.requestOf(
+        const request = target.requests?.buildRequest(
           { ...call, key },
           { readMode, model: 'register' },
         );

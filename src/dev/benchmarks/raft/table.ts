@@ -1,4 +1,4 @@
-import type { CellFigures, Spread } from './figures.ts';
+import type { CombinationFigures, Spread } from './figures.ts';
 import type { Measurement } from './load.ts';
 
 /** This note accompanies every ratio to etcd. */
@@ -29,7 +29,7 @@ function line(cells: readonly string[]): string {
     .trimEnd();
 }
 
-export function tableHead(): string {
+export function formatTableHead(): string {
   const above = COLUMNS.map(([name]) =>
     name === 'throughput' || name === 'p99' ? "of etcd's" : '',
   );
@@ -37,30 +37,37 @@ export function tableHead(): string {
 }
 
 /** Formats one line for each system, and marks a disturbed combination with `*`. */
-export function tableRows(figures: CellFigures): string {
-  const { cell, gong, etcd, other, bare, throughputToEtcd, p99ToEtcd } = figures;
+export function formatTableRows(figures: CombinationFigures): string {
+  const { combination, gong, etcd, other, bare, throughputToEtcd, p99ToEtcd } = figures;
   const { throughputToBare, throughputToOther } = figures;
   const mark = figures.quiet === 0 ? ' *' : '';
   const share =
     throughputToBare === undefined ? '' : `${Math.round(100 * throughputToBare.median)} % of it`;
   const rows = [
     [
-      cell.operation,
-      String(cell.connections) + mark,
-      ...columnsOf('gong', gong),
-      spread(throughputToEtcd),
-      spread(p99ToEtcd),
+      combination.operation,
+      String(combination.connections) + mark,
+      ...formatColumns('gong', gong),
+      formatSpread(throughputToEtcd),
+      formatSpread(p99ToEtcd),
     ],
-    ...(etcd === undefined ? [] : [['', '', ...columnsOf('etcd', etcd)]]),
+    ...(etcd === undefined ? [] : [['', '', ...formatColumns('etcd', etcd)]]),
     ...(other === undefined
       ? []
-      : [['', '', ...columnsOf('other gong', other), `${spread(throughputToOther)} of it`]]),
-    ['', '', ...columnsOf('bare node:http', bare), share],
+      : [
+          [
+            '',
+            '',
+            ...formatColumns('other gong', other),
+            `${formatSpread(throughputToOther)} of it`,
+          ],
+        ]),
+    ['', '', ...formatColumns('bare node:http', bare), share],
   ];
   return rows.map(line).join('\n');
 }
 
-function columnsOf(name: string, measured: Measurement): string[] {
+function formatColumns(name: string, measured: Measurement): string[] {
   const { requestsPerSync } = measured;
   return [
     name,
@@ -73,7 +80,7 @@ function columnsOf(name: string, measured: Measurement): string[] {
   ];
 }
 
-function spread(found: Spread | undefined): string {
+function formatSpread(found: Spread | undefined): string {
   if (found === undefined) return '';
   const { median, min, max } = found;
   return `${median.toFixed(2)} (${min.toFixed(2)}..${max.toFixed(2)})`;

@@ -1,7 +1,7 @@
 import http from 'node:http';
 import type { HttpRequest } from '../../../contracts/target.ts';
 
-export interface Acknowledged {
+export interface AcknowledgedWrite {
   readonly sentMs: number;
   readonly acknowledgedMs: number;
 }
@@ -17,13 +17,13 @@ const TIMEOUT_MS = 1000;
  * Unacknowledged writes are ignored.
  */
 export class SteadyWriter implements Disposable {
-  readonly acknowledged: Acknowledged[] = [];
+  readonly acknowledged: AcknowledgedWrite[] = [];
   readonly #requests: readonly HttpRequest[];
   readonly #agent = new http.Agent({ keepAlive: true });
   readonly #timer: NodeJS.Timeout;
   #urls: readonly string[];
   #count = 0;
-  #waiter: { readonly sinceMs: number; readonly done: (at: Acknowledged) => void } | undefined;
+  #waiter: { readonly sinceMs: number; readonly done: (at: AcknowledgedWrite) => void } | undefined;
 
   constructor(options: {
     readonly urls: readonly string[];
@@ -36,12 +36,12 @@ export class SteadyWriter implements Disposable {
   }
 
   /** Restricts later writes to these nodes. */
-  turnTo(urls: readonly string[]): void {
+  setUrls(urls: readonly string[]): void {
     this.#urls = urls;
   }
 
   /** Waits for the acknowledgement of a write that was sent at `sinceMs` or later. */
-  nextAcknowledged(sinceMs: number): Promise<Acknowledged> {
+  nextAcknowledged(sinceMs: number): Promise<AcknowledgedWrite> {
     const found = this.acknowledged.find(({ sentMs }) => sentMs >= sinceMs);
     if (found !== undefined) return Promise.resolve(found);
     return new Promise((done) => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 
 /** Lists the cores that this process may use. Returns undefined if `taskset` is missing. */
-function cores(): readonly number[] | undefined {
+function listAllowedCores(): readonly number[] | undefined {
   const { status, stdout } = spawnSync('taskset', ['-cp', String(process.pid)], {
     encoding: 'utf8',
   });
@@ -24,11 +24,11 @@ function restrictTo(list: readonly number[]): boolean {
  *
  * @returns the result, and whether the restriction was possible
  */
-export async function onCores<T>(
+export async function runOnCores<T>(
   count: number,
   work: () => Promise<T>,
 ): Promise<{ readonly value: T; readonly isRestricted: boolean }> {
-  const all = cores();
+  const all = listAllowedCores();
   const isRestricted = all !== undefined && restrictTo(all.slice(0, count));
   try {
     return { value: await work(), isRestricted };

@@ -2,7 +2,12 @@
 // --json]
 import { parseArgs } from 'node:util';
 import { SECOND } from '../../../lib/duration.ts';
-import { measureSize, measureThreads, type Row, type Threads } from './measure.ts';
+import {
+  measureSize,
+  measureThreads,
+  type ClusterSizeCost,
+  type ThreadSpeedup,
+} from './measure.ts';
 
 const { values } = parseArgs({
   options: {
@@ -20,24 +25,24 @@ const seeds = Array.from({ length: seedCount }, (_, i) => String(i + 1));
 /** With five nodes, a run is long enough that thread startup is negligible. */
 const THREADS_NODES = 5;
 
-const say = (text: string): void => {
+const print = (text: string): void => {
   if (!values.json) process.stdout.write(`${text}\n`);
 };
 const line = (cells: readonly (string | number)[]): void =>
-  say(
+  print(
     cells
       .map((cell) => (typeof cell === 'number' ? String(Math.round(cell)) : cell).padStart(15))
       .join(''),
   );
 
-say(
+print(
   `${seedCount} seeds of ${simTimeNs / SECOND} simulated seconds, 50 operations per simulated second; ` +
     'faults, invariants, coverage and judge included; one thread',
 );
 line(['nodes', 'sim s / CPU s', 'events / CPU s', 'events / sim s', 'ops / sim s', 'ns / event']);
 // This run warms up the JIT compiler.
 await measureSize(5, { seeds: ['warm', 'up'], simTimeNs });
-const rows: Row[] = [];
+const rows: ClusterSizeCost[] = [];
 for (const nodes of sizes) {
   const row = await measureSize(nodes, { seeds, simTimeNs });
   rows.push(row);
@@ -50,17 +55,17 @@ for (const nodes of sizes) {
     1e9 / row.eventsPerCpu,
   ]);
 }
-const threads: Threads = await measureThreads({
+const threads: ThreadSpeedup = await measureThreads({
   nodes: THREADS_NODES,
   // Twice as many seeds keep both threads busy until near the end.
   seeds: Array.from({ length: 2 * seedCount }, (_, i) => String(i + 1)),
   simTimeNs,
   rounds: values.short ? 1 : 3,
 });
-say(
+print(
   `${THREADS_NODES} nodes, as seeds draw their rates: ${Math.round(threads.one)} simulated seconds per ` +
     `second of wall time on one core, ${Math.round(threads.two)} on two: ${threads.gain.toFixed(2)} times`,
 );
 if (!threads.isRestricted)
-  say('taskset is missing: the single-thread run also used part of the second core');
+  print('taskset is missing: the single-thread run also used part of the second core');
 if (values.json) process.stdout.write(`${JSON.stringify({ rows, threads })}\n`);

@@ -1,14 +1,19 @@
 import { SECOND } from '../../../lib/duration.ts';
 import { median } from '../checker/measure.ts';
-import { onCores } from './cores.ts';
-import { drawScenario, hunt, runScenario, type Scenario } from '../../../sim/search/index.ts';
+import { runOnCores } from './cores.ts';
+import {
+  drawScenario,
+  searchSeeds,
+  runScenario,
+  type Scenario,
+} from '../../../sim/search/index.ts';
 
 const OPERATIONS_PER_SECOND = 50;
 /** The number of clients must be high enough that slow simulated machines do not limit the rate. */
 const CLIENTS_MIN = 10;
 
 /** The cost of all seeds for one cluster size. */
-export interface Row {
+export interface ClusterSizeCost {
   readonly nodes: number;
   readonly simulatedSeconds: number;
   readonly cpuSeconds: number;
@@ -19,7 +24,7 @@ export interface Row {
 }
 
 /** The speedup from a second core, as medians. */
-export interface Threads {
+export interface ThreadSpeedup {
   /** Simulated seconds per second of wall time, with one thread and with two. */
   readonly one: number;
   readonly two: number;
@@ -29,7 +34,7 @@ export interface Threads {
 }
 
 /** Draws a scenario from the seed, but with the same operation rate for all seeds. */
-function scenarioOf(seed: string, nodes: number, simTimeNs: number): Scenario {
+function drawFixedRateScenario(seed: string, nodes: number, simTimeNs: number): Scenario {
   const scenario = drawScenario(seed, { nodes, simTimeNs });
   const { load } = scenario;
   return {
@@ -49,13 +54,13 @@ function scenarioOf(seed: string, nodes: number, simTimeNs: number): Scenario {
 export async function measureSize(
   nodes: number,
   { seeds, simTimeNs }: { readonly seeds: readonly string[]; readonly simTimeNs: number },
-): Promise<Row> {
+): Promise<ClusterSizeCost> {
   let simulatedNs = 0;
   let events = 0;
   let operations = 0;
   const before = process.cpuUsage();
   for (const seed of seeds) {
-    const result = await runScenario(scenarioOf(seed, nodes, simTimeNs));
+    const result = await runScenario(drawFixedRateScenario(seed, nodes, simTimeNs));
     if (result.violation !== undefined) {
       throw new Error(`${nodes} nodes, seed ${seed}: ${result.violation.sentence}`);
     }
@@ -87,18 +92,18 @@ export async function measureThreads(given: {
   readonly seeds: readonly string[];
   readonly simTimeNs: number;
   readonly rounds: number;
-}): Promise<Threads> {
+}): Promise<ThreadSpeedup> {
   const { nodes, seeds, simTimeNs, rounds } = given;
   const speed = async (threads: number): Promise<number> => {
-    const result = await hunt({ seeds, constraints: { nodes, simTimeNs }, threads });
+    const result = await searchSeeds({ seeds, constraints: { nodes, simTimeNs }, threads });
     return result.simulatedNs / result.wallNs;
   };
   const ones: number[] = [];
   const twos: number[] = [];
   let isRestricted = true;
   for (let round = 0; round < rounds; round++) {
-    const first = await onCores(1, () => speed(1));
-    const second = await onCores(2, () => speed(2));
+    const first = await runOnCores(1, () => speed(1));
+    const second = await runOnCores(2, () => speed(2));
     isRestricted &&= first.isRestricted;
     ones.push(first.value);
     twos.push(second.value);

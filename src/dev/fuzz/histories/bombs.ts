@@ -6,8 +6,8 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { UserError } from '../../../lib/user-error.ts';
 import { readHistory } from '../../../analysis/histories/read.ts';
 
-const PIECE_BYTES = 16 * 1024 * 1024;
-const PIECES = 128;
+const CHUNK_BYTES = 16 * 1024 * 1024;
+const CHUNKS = 128;
 /** Each text is repeated to 2 GiB, which compresses to a few kilobytes. */
 const FILLINGS = [
   ' ',
@@ -22,20 +22,20 @@ const FILLINGS = [
   ';\n',
 ];
 
-export interface Bomb {
+export interface BombResult {
   readonly what: string;
   readonly ms: number;
   readonly message: string;
 }
 
 /** Reads small files that decompress to 2 GiB. The reader must reject each quickly. */
-export async function* tryBombs(): AsyncGenerator<Bomb, void, void> {
+export async function* readCompressionBombs(): AsyncGenerator<BombResult, void, void> {
   for (const filling of FILLINGS) {
-    const text = Buffer.from(filling.repeat(Math.ceil(PIECE_BYTES / filling.length)));
+    const text = Buffer.from(filling.repeat(Math.ceil(CHUNK_BYTES / filling.length)));
     for (const [name, pack] of [['gzip', gzipSync] as const, ['zstd', zstdCompressSync] as const]) {
       const file = path.join(tmpdir(), `gong-bomb-${randomBytes(6).toString('hex')}`);
-      const piece = pack(text);
-      await writeFile(file, Buffer.concat(Array.from({ length: PIECES }, () => piece)));
+      const chunk = pack(text);
+      await writeFile(file, Buffer.concat(Array.from({ length: CHUNKS }, () => chunk)));
       const begin = performance.now();
       try {
         await readHistory(file);

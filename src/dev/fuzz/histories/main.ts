@@ -1,8 +1,8 @@
 // Fuzzes the history readers with damaged files: npm run fuzz:histories -- --inputs 200000
 import { parseArgs } from 'node:util';
-import { tryBombs } from './bombs.ts';
-import { mutated, samples } from './samples.ts';
-import { tryInput, type Fate } from './try-input.ts';
+import { readCompressionBombs } from './bombs.ts';
+import { mutateText, generateSamples } from './samples.ts';
+import { tryInput, type FuzzOutcome } from './try-input.ts';
 
 const { values } = parseArgs({
   options: {
@@ -12,42 +12,42 @@ const { values } = parseArgs({
   },
 });
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const seed = Number(values.seed);
 const inputs = Number(values.inputs);
-const all = samples(seed);
-const fates: Record<Fate, number> = { refused: 0, 'no model': 0, judged: 0 };
+const all = generateSamples(seed);
+const outcomes: Record<FuzzOutcome, number> = { refused: 0, 'no model': 0, judged: 0 };
 let slowest = { ms: 0, input: 0 };
 
 for (let input = 0; input < inputs; input++) {
   const sample = all[input % all.length];
   if (sample === undefined) break;
-  const bytes = mutated(sample.text, seed + input);
+  const bytes = mutateText(sample.text, seed + input);
   const begin = performance.now();
   try {
-    fates[tryInput(bytes, sample.hasLines)]++;
+    outcomes[tryInput(bytes, sample.hasLines)]++;
   } catch (error) {
     const text = new TextDecoder().decode(bytes.subarray(0, 3000));
-    say(`input ${input} of --seed ${seed} (${sample.format}) failed: ${String(error)}\n${text}`);
+    print(`input ${input} of --seed ${seed} (${sample.format}) failed: ${String(error)}\n${text}`);
     throw error;
   }
   const ms = performance.now() - begin;
   if (ms > slowest.ms) slowest = { ms, input };
 }
 
-for (const [fate, count] of Object.entries(fates)) say(`${fate}: ${count}`);
-say(`the slowest took ${slowest.ms.toFixed(0)} ms (input ${slowest.input})`);
+for (const [outcome, count] of Object.entries(outcomes)) print(`${outcome}: ${count}`);
+print(`the slowest took ${slowest.ms.toFixed(0)} ms (input ${slowest.input})`);
 if (!values['no-bombs']) {
   let slowestBomb = { ms: 0, what: '' };
   let count = 0;
-  for await (const bomb of tryBombs()) {
+  for await (const bomb of readCompressionBombs()) {
     count++;
     if (bomb.ms > slowestBomb.ms) slowestBomb = bomb;
   }
-  say(
+  print(
     `${count} compression bombs rejected, the slowest after ${slowestBomb.ms.toFixed(0)} ms ` +
       `(${slowestBomb.what})`,
   );
 }
-say(`peak memory: ${(process.resourceUsage().maxRSS / 1024).toFixed(0)} MiB`);
-say(`passed ${inputs} inputs`);
+print(`peak memory: ${(process.resourceUsage().maxRSS / 1024).toFixed(0)} MiB`);
+print(`passed ${inputs} inputs`);

@@ -18,8 +18,8 @@ export interface Sample {
 const MODELS = ['register', 'cas-register', 'kv', 'queue', 'set', 'mutex', 'txn-kv'];
 
 /** Generates one small history of each model, in every format. */
-export function samples(seed: number): readonly Sample[] {
-  return [{ format: 'etcd', text: etcdReport(), hasLines: false }, ...ofModels(seed)];
+export function generateSamples(seed: number): readonly Sample[] {
+  return [{ format: 'etcd', text: etcdReport(), hasLines: false }, ...generateModelSamples(seed)];
 }
 
 /** Generates writes and reads of one key, in the format of etcd's robustness tests. */
@@ -46,7 +46,7 @@ function etcdReport(): string {
   return operations.map((each) => `${JSON.stringify(each, undefined, 2)}\n`).join('');
 }
 
-function ofModels(seed: number): readonly Sample[] {
+function generateModelSamples(seed: number): readonly Sample[] {
   return MODELS.flatMap((model, i) => {
     const options = { seed: seed + i, model, operations: 12, processes: 3, crashRate: 0.1 };
     const events = simulateEvents(options);
@@ -63,14 +63,14 @@ function ofModels(seed: number): readonly Sample[] {
       { format: 'txt', text: written('txt'), hasLines: true },
       { format: 'log', text: log, hasLines: true },
       { format: 'csv', text: written('csv'), hasLines: true },
-      { format: 'csv', text: intervals(events), hasLines: false },
+      { format: 'csv', text: formatIntervalTable(events), hasLines: false },
       { format: 'json', text: JSON.stringify(objects, undefined, 1), hasLines: false },
     ] as const;
   });
 }
 
 /** Formats the events as a CSV table with one row for each operation. */
-function intervals(events: readonly HistoryEvent[]): string {
+function formatIntervalTable(events: readonly HistoryEvent[]): string {
   const begins = new Map<HistoryEvent['process'], HistoryEvent>();
   const rows: string[] = [];
   for (const event of events) {
@@ -94,41 +94,41 @@ const TOKENS = '{ } [ ] ( ) " \\ : ; , # #_ ## nil null true :ok :invoke "type":
 const MUTATIONS: readonly Mutation[] = [
   (bytes, random) => {
     const flipped = new Uint8Array(bytes);
-    const at = placeIn(bytes, random);
+    const at = randomOffset(bytes, random);
     flipped[at] = (flipped[at] as number) ^ (1 << Math.floor(8 * random()));
     return flipped;
   },
   // The next mutations truncate the file, repeat a range, and remove a range.
-  (bytes, random) => bytes.subarray(0, placeIn(bytes, random)),
+  (bytes, random) => bytes.subarray(0, randomOffset(bytes, random)),
   (bytes, random) => {
-    const [from, to] = rangeIn(bytes, random);
-    return spliced(bytes, to, to, bytes.subarray(from, to));
+    const [from, to] = randomRange(bytes, random);
+    return splice(bytes, to, to, bytes.subarray(from, to));
   },
-  (bytes, random) => spliced(bytes, ...rangeIn(bytes, random), new Uint8Array(0)),
+  (bytes, random) => splice(bytes, ...randomRange(bytes, random), new Uint8Array(0)),
   (bytes, random) => {
     const token = TOKENS[Math.floor(TOKENS.length * random())] ?? '';
-    const at = placeIn(bytes, random);
-    return spliced(bytes, at, at, bytesOf(token));
+    const at = randomOffset(bytes, random);
+    return splice(bytes, at, at, bytesOf(token));
   },
   // The next mutations insert deep nesting, a huge number, and invalid UTF-8.
   (bytes, random) => {
     const [open, close] = random() < 0.5 ? ['[', ']'] : ['{"a":', '}'];
-    const at = placeIn(bytes, random);
+    const at = randomOffset(bytes, random);
     const nested = open.repeat(10_000) + (random() < 0.5 ? `1${close.repeat(10_000)}` : '');
-    return spliced(bytes, at, at, bytesOf(nested));
+    return splice(bytes, at, at, bytesOf(nested));
   },
   (bytes, random) => {
-    const at = placeIn(bytes, random);
-    return spliced(bytes, at, at, bytesOf(`${1 + Math.floor(9 * random())}`.repeat(400)));
+    const at = randomOffset(bytes, random);
+    return splice(bytes, at, at, bytesOf(`${1 + Math.floor(9 * random())}`.repeat(400)));
   },
   (bytes, random) => {
-    const at = placeIn(bytes, random);
-    return spliced(bytes, at, at, Uint8Array.of(0xc3, 0x28, 0xff));
+    const at = randomOffset(bytes, random);
+    return splice(bytes, at, at, Uint8Array.of(0xc3, 0x28, 0xff));
   },
 ];
 
 /** Applies one to three mutations. The same seed gives the same result. */
-export function mutated(text: string, seed: number): Uint8Array {
+export function mutateText(text: string, seed: number): Uint8Array {
   const random = mulberry32(seed);
   let bytes: Uint8Array = bytesOf(text);
   const count = 1 + Math.floor(3 * random() ** 2);
@@ -143,16 +143,16 @@ function bytesOf(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-function placeIn(bytes: Uint8Array, random: () => number): number {
+function randomOffset(bytes: Uint8Array, random: () => number): number {
   return Math.floor(bytes.length * random());
 }
 
-function rangeIn(bytes: Uint8Array, random: () => number): readonly [number, number] {
-  const from = placeIn(bytes, random);
+function randomRange(bytes: Uint8Array, random: () => number): readonly [number, number] {
+  const from = randomOffset(bytes, random);
   return [from, Math.min(bytes.length, from + 1 + Math.floor(200 * random()))];
 }
 
-function spliced(bytes: Uint8Array, from: number, to: number, by: Uint8Array): Uint8Array {
+function splice(bytes: Uint8Array, from: number, to: number, by: Uint8Array): Uint8Array {
   const result = new Uint8Array(bytes.length - (to - from) + by.length);
   result.set(bytes.subarray(0, from));
   result.set(by, from);

@@ -10,7 +10,7 @@ import {
 } from '../../../../checker/index.ts';
 
 /** The outcome of reading and checking one fuzzed input. */
-export type Fate = 'refused' | 'no model' | 'judged';
+export type FuzzOutcome = 'refused' | 'no model' | 'judged';
 
 const HEAD = 1 << 16;
 /** Matches lines that contain an event, even a damaged one. */
@@ -23,7 +23,7 @@ const EVENT = /(?:^|[\s,:"])(?:invoke|ok|fail|info)(?:[\s,"]|$)/;
  * @throws on a bug: an exception in the reader or checker, or events that are dropped without a
  *   warning
  */
-export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
+export function tryInput(bytes: Uint8Array, hasLines: boolean): FuzzOutcome {
   const format: FormatName | undefined = detectFormat(
     new TextDecoder().decode(bytes.subarray(0, HEAD)),
   );
@@ -31,17 +31,19 @@ export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
   const reader = openColumns(format, {});
   const middle = bytes.length >>> 1;
   const error = reader.push(bytes.subarray(0, middle)) ?? reader.push(bytes.subarray(middle));
-  if (error !== undefined) return mustTell(error.message);
+  if (error !== undefined) return checkErrorMessage(error.message);
   const result = reader.finish();
-  if (!result.ok) return mustTell(result.error.message);
+  if (!result.ok) return checkErrorMessage(result.error.message);
   const { columns, events, torn, remarks } = result.history;
   if (hasLines && remarks.length === 0) {
     const lines = new TextDecoder().decode(bytes).split('\n');
     // Skip the column names of CSV files: damage may make them look like an event.
-    const told = lines.slice(format === 'csv' ? 1 : 0).filter((line) => EVENT.test(line)).length;
+    const eventLines = lines
+      .slice(format === 'csv' ? 1 : 0)
+      .filter((line) => EVENT.test(line)).length;
     const read = events + (torn ? 1 : 0);
-    if (told > read)
-      throw new Error(`${told} lines contain an event, but only ${events} were read`);
+    if (eventLines > read)
+      throw new Error(`${eventLines} lines contain an event, but only ${events} were read`);
   }
   const model = inferModel(new Set(columns.functions), unlikeOperations(columns));
   if (model === undefined || findMalformed(columns, model) !== undefined) return 'no model';
@@ -51,7 +53,7 @@ export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
   return 'judged';
 }
 
-function mustTell(message: string): Fate {
+function checkErrorMessage(message: string): FuzzOutcome {
   if (message === '' || message.includes('\n    at '))
     throw new Error(`the error message is empty or has a stack: ${message}`);
   return 'refused';

@@ -9,12 +9,16 @@ const HANG_MS = 20_000;
  * @param quietMs - the idle time before this side closes; 0 if no response is expected
  * @throws if the node does not close the connection
  */
-export async function sendAlone(port: number, bytes: Uint8Array, quietMs: number): Promise<string> {
+export async function sendOnNewConnection(
+  port: number,
+  bytes: Uint8Array,
+  quietMs: number,
+): Promise<string> {
   const socket = net.connect({ port, host: '127.0.0.1', noDelay: true });
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const hang = setTimeout(() => reject(new Error('the node keeps a connection open')), HANG_MS);
-  let answer = '';
-  socket.on('data', (chunk: Buffer) => (answer += chunk.toString('latin1')));
+  let response = '';
+  socket.on('data', (chunk: Buffer) => (response += chunk.toString('latin1')));
   // The node may close the connection while bytes are still being sent.
   socket.on('error', () => socket.destroy());
   socket.on('close', () => resolve());
@@ -27,5 +31,5 @@ export async function sendAlone(port: number, bytes: Uint8Array, quietMs: number
     clearTimeout(hang);
     socket.destroy();
   }
-  return answer;
+  return response;
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nodeId } from '../../../raft/core/types.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { Wal } from '../../../raft/driver/wal.ts';
-import { sendAlone } from './connection.ts';
+import { sendOnNewConnection } from './connection.ts';
 import { fuzzHttp } from './http-target.ts';
 import { fuzzLiars } from './liars-target.ts';
 import { LiveCluster } from './live-cluster.ts';
@@ -28,13 +28,13 @@ test.each<[string, FuzzTarget, number, RegExp]>([
 test("the fuzzer's health check detects a node that has exited", async () => {
   await using cluster = await LiveCluster.start({ hasToken: false });
   const { clientPort, child } = cluster.node(0);
-  await cluster.look();
+  await cluster.checkHealth();
   const bytes = new TextEncoder().encode('GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n');
-  expect(await sendAlone(clientPort, bytes, 25)).toMatch(/^HTTP\/1\.1 200 /);
+  expect(await sendOnNewConnection(clientPort, bytes, 25)).toMatch(/^HTTP\/1\.1 200 /);
   const ended = new Promise((resolve) => child.on('exit', resolve));
   child.kill('SIGKILL');
   await ended;
-  await expect(cluster.look()).rejects.toThrow(/n1 exited with SIGKILL/);
+  await expect(cluster.checkHealth()).rejects.toThrow(/n1 exited with SIGKILL/);
 });
 
 test('WAL recovery rejects a damaged batch that valid batches follow', async () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { sendAlone } from './connection.ts';
+import { sendOnNewConnection } from './connection.ts';
 import { LiveCluster } from './live-cluster.ts';
-import { joined, mutate, mutations } from './mutation.ts';
+import { concatBytes, mutate, mutations } from './mutation.ts';
 import { type FuzzTarget, Tally } from './target.ts';
 
-const AT_A_TIME = 64;
-const LOOK_EVERY = 25;
+const CONNECTIONS = 64;
+const BATCHES_PER_CHECK = 25;
 /** The fuzzer closes a connection on which the node waits for a body that never arrives. */
 const QUIET_MS = 50;
 
@@ -196,30 +196,33 @@ export const fuzzHttp: FuzzTarget = async ({ inputs, seed, path: replay }) => {
   let batches = 0;
   await fc.assert(
     fc.asyncProperty(
-      fc.array(stream, { minLength: AT_A_TIME, maxLength: AT_A_TIME }),
+      fc.array(stream, { minLength: CONNECTIONS, maxLength: CONNECTIONS }),
       async (streams) => {
         const sent = streams.map(async ({ to, requests, damage }) => {
-          const { bytes } = mutate(joined(...requests), damage);
-          const answer = await sendAlone(cluster.node(to).clientPort, bytes, QUIET_MS);
-          for (const what of outcomes(answer)) tally.add(what);
+          const { bytes } = mutate(concatBytes(...requests), damage);
+          const answer = await sendOnNewConnection(cluster.node(to).clientPort, bytes, QUIET_MS);
+          for (const what of classifyResponses(answer)) tally.add(what);
         });
         await Promise.all(sent);
         batches += 1;
-        if (batches % LOOK_EVERY === 0) await cluster.look();
+        if (batches % BATCHES_PER_CHECK === 0) await cluster.checkHealth();
       },
     ),
     {
-      numRuns: Math.ceil(inputs / AT_A_TIME),
+      numRuns: Math.ceil(inputs / CONNECTIONS),
       seed,
       endOnFailure: true,
       ...(replay === undefined ? {} : { path: replay }),
     },
   );
-  return { inputs: batches * AT_A_TIME, counts: { ...tally.counts, ...(await cluster.finish()) } };
+  return {
+    inputs: batches * CONNECTIONS,
+    counts: { ...tally.counts, ...(await cluster.finish()) },
+  };
 };
 
 /** Lists the status of each response, and throws on a 500. */
-function outcomes(answer: string): readonly string[] {
+function classifyResponses(answer: string): readonly string[] {
   const statuses = [...answer.matchAll(/^HTTP\/1\.1 (\d{3}) /gm)].map(([, status]) => status ?? '');
   assert.ok(!statuses.includes('500'), `the node failed: ${answer.slice(0, 2000)}`);
   return statuses.length === 0
@@ -227,7 +230,7 @@ function outcomes(answer: string): readonly string[] {
     : statuses.map((s) => `responded with ${s}`);
 }
 
-interface Parts {
+interface RawRequest {
   readonly method: string;
   readonly path: string;
   readonly version: string;
@@ -243,21 +246,21 @@ function encode({
   headers,
   framing: form,
   body: content,
-}: Parts) {
+}: RawRequest) {
   const lines = [
     `${verb} ${target} ${version}`,
     'host: x',
     ...headers,
-    ...framingOf(form, content.length),
+    ...framingHeaders(form, content.length),
   ];
   const head = new TextEncoder().encode(`${lines.join('\r\n')}\r\n\r\n`);
-  if (form !== 'chunked' && form !== 'bad-chunk') return joined(head, content);
+  if (form !== 'chunked' && form !== 'bad-chunk') return concatBytes(head, content);
   const size = form === 'chunked' ? content.length.toString(16) : 'xyz';
   const text = (value: string): Uint8Array => new TextEncoder().encode(value);
-  return joined(head, text(`${size}\r\n`), content, text('\r\n0\r\n\r\n'));
+  return concatBytes(head, text(`${size}\r\n`), content, text('\r\n0\r\n\r\n'));
 }
 
-function framingOf(form: string, length: number): readonly string[] {
+function framingHeaders(form: string, length: number): readonly string[] {
   switch (form) {
     case 'short':
       return [`content-length: ${Math.max(0, length - 1)}`];

@@ -6,7 +6,7 @@ import { nodeId } from '../../../raft/core/types.ts';
 import { encodePeerMessage } from '../../../raft/driver/peer-message.ts';
 import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
-import { type Known, lie } from './lying-messages.ts';
+import { type ReceiverState, forgedMessage } from './forged-messages.ts';
 import { mutate, mutations } from './mutation.ts';
 import { type FuzzReport, type FuzzTarget, Tally } from './target.ts';
 
@@ -15,7 +15,7 @@ const IDS = ['n1', 'n2', 'n3'].map(nodeId);
 const MS = 1_000_000;
 
 const one = fc.record({
-  lie,
+  lie: forgedMessage,
   to: fc.nat({ max: 2 }),
   from: fc.nat({ max: 2 }),
   damage: fc.oneof({ weight: 4, arbitrary: fc.constant(null) }, mutations),
@@ -36,11 +36,11 @@ export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path }): Promise<Fuz
   await fc.assert(
     fc.asyncProperty(input, async ({ lies, writes }) => {
       tally.add('messages sent', lies.length);
-      const said: string[] = [];
+      const sent: string[] = [];
       try {
-        await lieTo(await cluster(writes, tally), lies, { said, tally });
+        await sendForgedMessages(await cluster(writes, tally), lies, { sent, tally });
       } catch (cause) {
-        throw new Error(`the cluster received\n${said.join('\n')}`, { cause });
+        throw new Error(`the cluster received\n${sent.join('\n')}`, { cause });
       }
     }),
     {
@@ -53,12 +53,12 @@ export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path }): Promise<Fuz
   return { inputs: tally.counts['messages sent'] ?? 0, counts: tally.counts };
 };
 
-type Told = typeof one extends fc.Arbitrary<infer T> ? T : never;
+type ForgedDelivery = typeof one extends fc.Arbitrary<infer T> ? T : never;
 
-async function lieTo(
+async function sendForgedMessages(
   drivers: TestDrivers,
-  lies: readonly Told[],
-  { said, tally }: { readonly said: string[]; readonly tally: Tally },
+  lies: readonly ForgedDelivery[],
+  { sent, tally }: { readonly sent: string[]; readonly tally: Tally },
 ): Promise<void> {
   const stillUp = (): void => {
     assert.deepEqual(drivers.fatal, [], 'a node stopped');
@@ -66,18 +66,20 @@ async function lieTo(
   for (const { lie: make, to, from, damage, waitMs } of lies) {
     const liar = defined(IDS[from === to ? (from + 1) % 3 : from], 'of three');
     const target = defined(IDS[to], 'of three');
-    const message = make(known(drivers, to));
+    const message = make(readLogState(drivers, to));
     const bytes = encodePeerMessage(message);
-    said.push(
+    sent.push(
       `${liar} to ${target}: ${JSON.stringify(message)}${damage === null ? '' : ' damaged'}`,
     );
-    tally.add(tell(drivers, target, liar, damage === null ? bytes : mutate(bytes, damage).bytes));
-    await drivers.pass(waitMs * MS);
+    tally.add(
+      deliver(drivers, target, liar, damage === null ? bytes : mutate(bytes, damage).bytes),
+    );
+    await drivers.advance(waitMs * MS);
     stillUp();
   }
-  await drivers.pass(100 * MS);
+  await drivers.advance(100 * MS);
   stillUp();
-  for (const id of IDS) await startAgain(drivers, id);
+  for (const id of IDS) await restartNode(drivers, id);
 }
 
 async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
@@ -100,7 +102,7 @@ async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
   await drivers.startAll();
   const leader = await drivers.elect();
   for (let i = 0; i < writes; i++) {
-    await drivers.ask(leader, {
+    await drivers.request(leader, {
       type: 'command',
       command: { type: 'put', key: 'k', value: `${i}` },
     });
@@ -108,13 +110,13 @@ async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
   return drivers;
 }
 
-function known(drivers: TestDrivers, at: number): Known {
+function readLogState(drivers: TestDrivers, at: number): ReceiverState {
   const { term, commitIndex, log } = drivers.driver(defined(IDS[at], 'of three')).status();
   return { term, commitIndex, ...log };
 }
 
 /** Delivers bytes as the transport does: an undecodable message closes the connection. */
-function tell(
+function deliver(
   drivers: TestDrivers,
   to: (typeof IDS)[number],
   from: (typeof IDS)[number],
@@ -133,7 +135,7 @@ function attempt(receive: () => void): string {
   }
 }
 
-async function startAgain(drivers: TestDrivers, id: (typeof IDS)[number]): Promise<void> {
+async function restartNode(drivers: TestDrivers, id: (typeof IDS)[number]): Promise<void> {
   drivers.crash(id);
   try {
     await drivers.start(id);

@@ -44,17 +44,17 @@ export class LiveCluster implements AsyncDisposable {
     }
   }
 
-  node(place: number): NodeProcess {
-    return defined(this.#processes.nodes.get(IDS[place % IDS.length] ?? ''), 'of three');
+  node(index: number): NodeProcess {
+    return defined(this.#processes.nodes.get(IDS[index % IDS.length] ?? ''), 'of three');
   }
 
   /** Throws if a node has exited, hangs, or uses too much memory. */
-  async look(): Promise<void> {
+  async checkHealth(): Promise<void> {
     for (const id of IDS) {
       const { child, output } = defined(this.#processes.nodes.get(id), 'of three');
       const ended = child.exitCode ?? child.signalCode;
       assert.equal(ended, null, `${id} exited with ${ended}: ${output().slice(-2000)}`);
-      const metrics = await (await this.#ask(id, '/metrics')).text();
+      const metrics = await (await this.#request(id, '/metrics')).text();
       const bytes = Number(/^process_resident_memory_bytes (\d+)/m.exec(metrics)?.[1] ?? NaN);
       this.#memoryBytesMax = Math.max(this.#memoryBytesMax, bytes);
       assert.ok(bytes < MEMORY_BYTES_MAX, `${id} takes ${bytes} bytes of memory`);
@@ -65,12 +65,12 @@ export class LiveCluster implements AsyncDisposable {
   async finish(): Promise<Readonly<Record<string, number>>> {
     this.#end.abort();
     await this.#writer;
-    await this.look();
+    await this.checkHealth();
     const closed = await this.#counts();
-    await this.#settled();
+    await this.#waitForConvergence();
     for (const [key, value] of this.#acknowledged) {
       for (const id of IDS) {
-        const response = await this.#ask(id, `/kv/${key}?consistency=stale`);
+        const response = await this.#request(id, `/kv/${key}?consistency=stale`);
         const body: unknown = await response.json();
         const read = typeof body === 'object' && body !== null && 'value' in body && body.value;
         assert.equal(read, value, `${id} has lost ${key}, which was acknowledged`);
@@ -95,7 +95,7 @@ export class LiveCluster implements AsyncDisposable {
       const body = JSON.stringify({ value: String(i) });
       try {
         const id = defined(IDS[i % IDS.length], 'of three');
-        const response = await this.#ask(id, `/kv/${key}`, { method: 'PUT', body });
+        const response = await this.#request(id, `/kv/${key}`, { method: 'PUT', body });
         await response.text();
         if (response.status === 200) this.#acknowledged.set(key, String(i));
       } catch {
@@ -105,7 +105,7 @@ export class LiveCluster implements AsyncDisposable {
     }
   }
 
-  async #ask(id: string, target: string, init: RequestInit = {}): Promise<Response> {
+  async #request(id: string, target: string, init: RequestInit = {}): Promise<Response> {
     const { clientPort } = defined(this.#processes.nodes.get(id), 'of three');
     const headers = this.token === undefined ? {} : { authorization: `Bearer ${this.token}` };
     const signal = AbortSignal.timeout(HANG_MS);
@@ -116,7 +116,7 @@ export class LiveCluster implements AsyncDisposable {
   async #counts(): Promise<Record<string, number>> {
     const counts: Record<string, number> = {};
     for (const id of IDS) {
-      const metrics = await (await this.#ask(id, '/metrics')).text();
+      const metrics = await (await this.#request(id, '/metrics')).text();
       const lines =
         /^gong_raft_(peer_connections_closed|clients_refused)_total\{reason="([^"]+)"\} (\d+)$/gm;
       for (const [, what, reason, count] of metrics.matchAll(lines)) {
@@ -128,11 +128,11 @@ export class LiveCluster implements AsyncDisposable {
   }
 
   /** Waits until all nodes have applied their whole, equal logs. */
-  async #settled(): Promise<void> {
+  async #waitForConvergence(): Promise<void> {
     for (let round = 0; round < 500; round++) {
       const applied = new Set<string>();
       for (const id of IDS) {
-        const metrics = await (await this.#ask(id, '/metrics')).text();
+        const metrics = await (await this.#request(id, '/metrics')).text();
         const index = (name: string): string | undefined =>
           new RegExp(`^gong_raft_${name}_index (\\d+)`, 'm').exec(metrics)?.[1];
         applied.add(`${index('commit')}/${index('applied')}/${index('log_last')}`);

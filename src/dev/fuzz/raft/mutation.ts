@@ -12,7 +12,7 @@ export type Mutation =
   | { readonly type: 'insert'; readonly at: number; readonly bytes: Uint8Array };
 
 /** The half-open range of bytes that may have changed. */
-export interface Touched {
+export interface ChangedRange {
   readonly start: number;
   readonly end: number;
 }
@@ -48,9 +48,9 @@ export const mutations: fc.Arbitrary<Mutation[]> = fc.array(mutation, {
 export function mutate(
   original: Uint8Array,
   list: readonly Mutation[],
-): { readonly bytes: Uint8Array; readonly touched: Touched } {
+): { readonly bytes: Uint8Array; readonly touched: ChangedRange } {
   let bytes = new Uint8Array(original);
-  let touched: Touched = { start: original.length, end: 0 };
+  let touched: ChangedRange = { start: original.length, end: 0 };
   for (const one of list) {
     if (bytes.length === 0 && one.type !== 'insert') continue;
     const start = bytes.length === 0 ? 0 : one.at % bytes.length;
@@ -98,12 +98,12 @@ function apply(
       return { bytes: bytes.slice(0, start), end: Infinity };
     case 'remove':
       return {
-        bytes: joined(bytes.subarray(0, start), bytes.subarray(start + one.length)),
+        bytes: concatBytes(bytes.subarray(0, start), bytes.subarray(start + one.length)),
         end: Infinity,
       };
     case 'insert':
       return {
-        bytes: joined(bytes.subarray(0, start), one.bytes, bytes.subarray(start)),
+        bytes: concatBytes(bytes.subarray(0, start), one.bytes, bytes.subarray(start)),
         end: Infinity,
       };
     default:
@@ -111,7 +111,7 @@ function apply(
   }
 }
 
-export function joined(...parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let size = 0;
   for (const part of parts) size += part.length;
   const whole = new Uint8Array(size);

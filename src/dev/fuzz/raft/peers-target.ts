@@ -4,21 +4,21 @@ import { DecodeError } from '../../../lib/bytes.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../raft/driver/peer-message.ts';
 import { checkPeerMessage } from '../../../raft/driver/peer-check.ts';
 import { encodeFrame, encodeHandshake, FrameReader } from '../../../raft/node/frames.ts';
-import { sendAlone } from './connection.ts';
+import { sendOnNewConnection } from './connection.ts';
 import { LiveCluster } from './live-cluster.ts';
-import { lie } from './lying-messages.ts';
-import { joined, mutate, type Mutation, mutations } from './mutation.ts';
+import { forgedMessage } from './forged-messages.ts';
+import { concatBytes, mutate, type Mutation, mutations } from './mutation.ts';
 import { type FuzzTarget, Tally } from './target.ts';
 
 /** A node accepts more connections than this from one peer, so the real peers are not displaced. */
-const AT_A_TIME = 3;
-const LOOK_EVERY = 200;
+const CONNECTIONS = 3;
+const BATCHES_PER_CHECK = 200;
 
 /**
  * One chunk of a stream: a frame with a valid checksum and any payload, a damaged frame, or raw
  * bytes.
  */
-type Piece =
+type StreamChunk =
   | {
       readonly type: 'frame';
       readonly payload: Uint8Array;
@@ -32,14 +32,14 @@ type Piece =
   | { readonly type: 'handshake'; readonly mutations: readonly Mutation[] }
   | { readonly type: 'raw'; readonly bytes: Uint8Array };
 
-const NOTHING_KNOWN = { term: 3, firstIndex: 1, lastIndex: 9, commitIndex: 8 };
+const ARBITRARY_STATE = { term: 3, firstIndex: 1, lastIndex: 9, commitIndex: 8 };
 const payload = fc.oneof(
-  { weight: 3, arbitrary: lie.map((make) => encodePeerMessage(make(NOTHING_KNOWN))) },
+  { weight: 3, arbitrary: forgedMessage.map((make) => encodePeerMessage(make(ARBITRARY_STATE))) },
   fc.uint8Array({ maxLength: 200 }),
 );
 const someMutations = fc.oneof(fc.constant<Mutation[]>([]), mutations);
 
-const piece: fc.Arbitrary<Piece> = fc.oneof(
+const chunk: fc.Arbitrary<StreamChunk> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc.record({ type: fc.constant('frame'), payload, mutations: someMutations }),
@@ -64,7 +64,7 @@ const stream = fc.record({
     fc.record({ mutations, isFrame: fc.boolean() }),
   ),
   hasHandshake: fc.oneof({ weight: 5, arbitrary: fc.constant(true) }, fc.constant(false)),
-  pieces: fc.array(piece, { maxLength: 4 }),
+  pieces: fc.array(chunk, { maxLength: 4 }),
 });
 type Stream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
 
@@ -78,30 +78,33 @@ export const fuzzPeers: FuzzTarget = async ({ inputs, seed, path }) => {
   let batches = 0;
   await fc.assert(
     fc.asyncProperty(
-      fc.array(stream, { minLength: AT_A_TIME, maxLength: AT_A_TIME }),
+      fc.array(stream, { minLength: CONNECTIONS, maxLength: CONNECTIONS }),
       async (streams) => {
         const sent = streams.map(async (one) => {
           const { bytes, what } = assemble(one, cluster.token ?? '');
           tally.add(what);
-          await sendAlone(cluster.node(one.to).peerPort, bytes, 0);
+          await sendOnNewConnection(cluster.node(one.to).peerPort, bytes, 0);
         });
         await Promise.all(sent);
         batches += 1;
-        if (batches % LOOK_EVERY === 0) await cluster.look();
+        if (batches % BATCHES_PER_CHECK === 0) await cluster.checkHealth();
       },
     ),
     {
-      numRuns: Math.ceil(inputs / AT_A_TIME),
+      numRuns: Math.ceil(inputs / CONNECTIONS),
       seed,
       endOnFailure: true,
       ...(path === undefined ? {} : { path }),
     },
   );
-  return { inputs: batches * AT_A_TIME, counts: { ...tally.counts, ...(await cluster.finish()) } };
+  return {
+    inputs: batches * CONNECTIONS,
+    counts: { ...tally.counts, ...(await cluster.finish()) },
+  };
 };
 
 function assemble(
-  { to, from, handshake, hasHandshake, pieces }: Stream,
+  { to, from, handshake, hasHandshake, pieces: chunks }: Stream,
   token: string,
 ): { readonly bytes: Uint8Array; readonly what: string } {
   const ids = ['n1', 'n2', 'n3'];
@@ -115,7 +118,7 @@ function assemble(
       : mutate(whole, handshake.mutations).bytes;
   }
   const parts: Uint8Array[] = hasHandshake ? [head] : [];
-  for (const one of pieces) {
+  for (const one of chunks) {
     const bytes = bytesOf(one, whole);
     if (isReadable(bytes)) continue;
     parts.push(bytes);
@@ -125,10 +128,10 @@ function assemble(
     : handshake !== undefined
       ? 'streams with a damaged handshake'
       : 'streams with a valid handshake';
-  return { bytes: joined(...parts), what };
+  return { bytes: concatBytes(...parts), what };
 }
 
-function bytesOf(one: Piece, handshake: Uint8Array): Uint8Array {
+function bytesOf(one: StreamChunk, handshake: Uint8Array): Uint8Array {
   switch (one.type) {
     case 'frame':
       return encodeFrame('message', mutate(one.payload, one.mutations).bytes);

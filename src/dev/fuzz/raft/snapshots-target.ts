@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { assertNever, defined } from '../../../lib/assert.ts';
 import { logIndex, nodeId, term } from '../../../raft/core/types.ts';
-import { positionOf, snapshotName } from '../../../raft/driver/snapshot-format.ts';
+import { parseSnapshotName, snapshotName } from '../../../raft/driver/snapshot-format.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
 import { mutate, type Mutation, mutations } from './mutation.ts';
-import { fileOf, piecesOf } from './snapshot-pieces.ts';
+import { joinChunks, splitChunks } from './snapshot-chunks.ts';
 import { type FuzzTarget, Tally } from './target.ts';
 
 const ID = nodeId('n1');
@@ -29,10 +29,10 @@ type Damage =
   | {
       readonly type: 'forge';
       readonly file: number;
-      readonly piece: number;
+      readonly chunk: number;
       readonly mutations: readonly Mutation[];
     }
-  | { readonly type: 'drop-piece' | 'swap-pieces'; readonly file: number; readonly piece: number }
+  | { readonly type: 'drop-piece' | 'swap-pieces'; readonly file: number; readonly chunk: number }
   | { readonly type: 'remove'; readonly file: number }
   | { readonly type: 'rename' | 'copy'; readonly file: number; readonly delta: number }
   | { readonly type: 'garbage'; readonly delta: number; readonly bytes: Uint8Array };
@@ -43,9 +43,9 @@ const damage: fc.Arbitrary<Damage> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('bytes'), file: nat, mutations }) },
   {
     weight: 5,
-    arbitrary: fc.record({ type: fc.constant('forge'), file: nat, piece: nat, mutations }),
+    arbitrary: fc.record({ type: fc.constant('forge'), file: nat, chunk: nat, mutations }),
   },
-  fc.record({ type: fc.constantFrom('drop-piece', 'swap-pieces'), file: nat, piece: nat }),
+  fc.record({ type: fc.constantFrom('drop-piece', 'swap-pieces'), file: nat, chunk: nat }),
   fc.record({ type: fc.constant('remove'), file: nat }),
   fc.record({ type: fc.constantFrom('rename', 'copy'), file: nat, delta }),
   fc.record({ type: fc.constant('garbage'), delta, bytes: fc.uint8Array({ maxLength: 300 }) }),
@@ -57,7 +57,7 @@ const input = fc.record({
 });
 
 /** The files of a stopped node, and the writes that it had acknowledged. */
-interface Stored {
+interface StoredNode {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly values: ReadonlyMap<string, string>;
 }
@@ -69,7 +69,7 @@ export const fuzzSnapshots: FuzzTarget = async ({ inputs, seed, path }) => {
   await fc.assert(
     fc.asyncProperty(input, async ({ node, damage: list }) => {
       const before = defined(stored[node], 'one for each');
-      tally.add(await restart(before, harm(before.files, list)));
+      tally.add(await restart(before, applyDamage(before.files, list)));
     }),
     { numRuns: inputs, seed, ...(path === undefined ? {} : { path }) },
   );
@@ -92,7 +92,7 @@ function drivers(trailing: number, onDamages: (damages: readonly string[]) => vo
   });
 }
 
-async function store({ writes, trailing }: (typeof NODES)[number]): Promise<Stored> {
+async function store({ writes, trailing }: (typeof NODES)[number]): Promise<StoredNode> {
   const nodes = drivers(trailing, () => {});
   await nodes.startAll();
   await nodes.elect();
@@ -100,7 +100,10 @@ async function store({ writes, trailing }: (typeof NODES)[number]): Promise<Stor
   for (let i = 0; i < writes; i++) {
     const key = `k${i % KEYS}`;
     const value = `value ${i}`;
-    const answer = await nodes.ask(ID, { type: 'command', command: { type: 'put', key, value } });
+    const answer = await nodes.request(ID, {
+      type: 'command',
+      command: { type: 'put', key, value },
+    });
     assert.equal(answer?.type, 'ok');
     values.set(key, value);
   }
@@ -108,11 +111,11 @@ async function store({ writes, trailing }: (typeof NODES)[number]): Promise<Stor
   nodes.driver(ID).stop();
   const disk = defined(nodes.disks.get(ID), 'it has one');
   const files = new Map([...disk.files].map(([name, { bytes }]) => [name, bytes]));
-  assert.ok([...files.keys()].some((name) => positionOf(name) !== undefined));
+  assert.ok([...files.keys()].some((name) => parseSnapshotName(name) !== undefined));
   return { files, values };
 }
 
-interface Harmed {
+interface DamagedFiles {
   readonly files: ReadonlyMap<string, Uint8Array>;
   /**
    * Whether a snapshot was changed with valid checksums, so that the node cannot detect the damage.
@@ -120,24 +123,27 @@ interface Harmed {
   readonly isForged: boolean;
 }
 
-function harm(original: ReadonlyMap<string, Uint8Array>, list: readonly Damage[]): Harmed {
+function applyDamage(
+  original: ReadonlyMap<string, Uint8Array>,
+  list: readonly Damage[],
+): DamagedFiles {
   const files = new Map(original);
   let isForged = false;
   for (const one of list) {
-    const snapshots = [...files].filter(([name]) => positionOf(name) !== undefined);
+    const snapshots = [...files].filter(([name]) => parseSnapshotName(name) !== undefined);
     if (one.type === 'garbage') {
       files.set(nameOf(one.delta + 100), one.bytes);
       continue;
     }
     const file = snapshots[one.file % Math.max(1, snapshots.length)];
     if (file === undefined) continue;
-    isForged = harmFile(files, file, one) || isForged;
+    isForged = damageFile(files, file, one) || isForged;
   }
   return { files, isForged };
 }
 
 /** Damages one file, and returns whether it was forged with valid checksums. */
-function harmFile(
+function damageFile(
   files: Map<string, Uint8Array>,
   [name, bytes]: readonly [string, Uint8Array],
   one: Exclude<Damage, { readonly type: 'garbage' }>,
@@ -152,7 +158,7 @@ function harmFile(
     case 'rename':
     case 'copy': {
       if (one.type === 'rename') files.delete(name);
-      const last = defined(positionOf(name), 'it is a snapshot');
+      const last = defined(parseSnapshotName(name), 'it is a snapshot');
       files.set(nameOf(last.index + one.delta, last.term), bytes);
       return false;
     }
@@ -171,22 +177,22 @@ function forge(
   bytes: Uint8Array,
   one: Extract<Damage, { readonly type: 'forge' | 'drop-piece' | 'swap-pieces' }>,
 ): boolean {
-  const pieces = wholePieces(bytes);
-  const at = one.piece % Math.max(1, pieces.length);
-  const piece = pieces[at];
+  const chunks = readValidChunks(bytes);
+  const at = one.chunk % Math.max(1, chunks.length);
+  const chunk = chunks[at];
   // Earlier damage left no valid chunk to forge.
-  if (piece === undefined) return false;
+  if (chunk === undefined) return false;
   if (one.type === 'forge') {
-    pieces[at] = { ...piece, payload: mutate(piece.payload, one.mutations).bytes };
-  } else if (one.type === 'drop-piece') pieces.splice(at, 1);
-  else pieces.push(...pieces.splice(at, 1));
-  files.set(name, fileOf(pieces));
+    chunks[at] = { ...chunk, payload: mutate(chunk.payload, one.mutations).bytes };
+  } else if (one.type === 'drop-piece') chunks.splice(at, 1);
+  else chunks.push(...chunks.splice(at, 1));
+  files.set(name, joinChunks(chunks));
   return true;
 }
 
-function wholePieces(bytes: Uint8Array): ReturnType<typeof piecesOf>[number][] {
+function readValidChunks(bytes: Uint8Array): ReturnType<typeof splitChunks>[number][] {
   try {
-    return [...piecesOf(bytes)];
+    return [...splitChunks(bytes)];
   } catch {
     return [];
   }
@@ -197,7 +203,7 @@ function nameOf(index: number, at = 1): string {
 }
 
 /** Restarts the node on the damaged files, checks its data, and returns the kind of outcome. */
-async function restart({ files, values }: Stored, harmed: Harmed): Promise<string> {
+async function restart({ files, values }: StoredNode, harmed: DamagedFiles): Promise<string> {
   let damages: readonly string[] = [];
   const nodes = drivers(1000, (found) => {
     damages = found;
@@ -216,7 +222,7 @@ async function restart({ files, values }: Stored, harmed: Harmed): Promise<strin
   assert.deepEqual(nodes.fatal, [], 'the node stopped after it had started');
   if (harmed.isForged) return 'accepted a forged file with valid checksums';
   for (const [key, value] of values) {
-    const answer = await nodes.ask(ID, { type: 'read', key, consistency: 'linearizable' });
+    const answer = await nodes.request(ID, { type: 'read', key, consistency: 'linearizable' });
     assert.equal(answer?.type === 'ok' && answer.value, value, `${key} was acknowledged`);
   }
   const isSame = [...files].every(([name, bytes]) => same(bytes, harmed.files.get(name)));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { defined } from '../../../lib/assert.ts';
-import type { Restored } from '../../../raft/core/core.ts';
+import type { RestoredState } from '../../../raft/core/core.ts';
 import { type Entry, logIndex, nodeId, term } from '../../../raft/core/types.ts';
 import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
@@ -63,7 +63,7 @@ export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
   await fc.assert(
     fc.asyncProperty(input, async ({ steps, segmentBytesMax, damage: list }) => {
       const stored = await store(steps, segmentBytesMax);
-      const harmed = harm(stored.disk, list);
+      const harmed = applyDamage(stored.disk, list);
       tally.add(await restart(stored.states, harmed));
     }),
     { numRuns: inputs, seed, ...(path === undefined ? {} : { path }) },
@@ -72,7 +72,7 @@ export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
 };
 
 /** The acknowledged state after each batch of the log. */
-type States = readonly Restored[];
+type States = readonly RestoredState[];
 
 async function store(
   steps: readonly Step[],
@@ -88,10 +88,10 @@ async function store(
       throw error;
     },
   });
-  const states: Restored[] = [restored];
+  const states: RestoredState[] = [restored];
   for (const one of steps) {
     const last = defined(states.at(-1), 'there is always one');
-    const records = recordsOf(one, last);
+    const records = buildRecords(one, last);
     const { promise, resolve } = Promise.withResolvers<void>();
     wal.persist(records, resolve);
     await promise;
@@ -100,16 +100,16 @@ async function store(
   return { disk, states };
 }
 
-function recordsOf(one: Step, last: Restored): WalRecords {
-  const kept = last.entries.slice(0, Math.max(0, last.entries.length - one.replaces));
+function buildRecords(one: Step, last: RestoredState): WalRecords {
+  const retained = last.entries.slice(0, Math.max(0, last.entries.length - one.replaces));
   const entries: Entry[] = [];
   // A leader that replaces entries has a later term than they do (Raft §5.4.3).
-  let at = (last.entries.at(-1)?.term ?? 1) + (kept.length < last.entries.length ? 1 : 0);
+  let at = (last.entries.at(-1)?.term ?? 1) + (retained.length < last.entries.length ? 1 : 0);
   for (const { termDelta, size } of one.entries) {
     at += termDelta;
     const command = { type: 'put', key: 'k', value: 'v'.repeat(size) } as const;
     entries.push({
-      index: logIndex(kept.length + entries.length + 1),
+      index: logIndex(retained.length + entries.length + 1),
       term: term(at),
       kind: 'command',
       data: encodeStamped({ timeMs: 0, acknowledged: 0, command }),
@@ -119,13 +119,13 @@ function recordsOf(one: Step, last: Restored): WalRecords {
   return { hardState, entries };
 }
 
-function after(last: Restored, { hardState, entries = [] }: WalRecords): Restored {
+function after(last: RestoredState, { hardState, entries = [] }: WalRecords): RestoredState {
   const from = entries[0]?.index ?? Infinity;
-  const kept = last.entries.filter((entry) => entry.index < from);
-  return { ...last, hardState: hardState ?? last.hardState, entries: [...kept, ...entries] };
+  const retained = last.entries.filter((entry) => entry.index < from);
+  return { ...last, hardState: hardState ?? last.hardState, entries: [...retained, ...entries] };
 }
 
-interface Harmed {
+interface DamagedDisk {
   readonly disk: MemoryDisk;
   /** The numbers of the batches whose bytes may have changed. */
   readonly touched: ReadonlySet<number>;
@@ -135,15 +135,16 @@ interface Harmed {
   readonly isForged: boolean;
 }
 
-function harm(original: MemoryDisk, list: readonly Damage[]): Harmed {
+function applyDamage(original: MemoryDisk, list: readonly Damage[]): DamagedDisk {
   const files = new Map([...original.files].map(([name, { bytes }]) => [name, bytes]));
   const batches = readLog([...files].map(([name, bytes]) => ({ name, bytes }))).batches;
   const touched = new Set<number>();
   let isForged = false;
   for (const one of list) {
-    if (one.type === 'bytes') harmBytes(files, batches, one, touched);
+    if (one.type === 'bytes') damageBytes(files, batches, one, touched);
     else if (one.type === 'garbage') files.set(segmentNameOf(batches.length + 5), one.bytes);
-    else if (one.type === 'remove' || one.type === 'rename') harmName(files, batches, one, touched);
+    else if (one.type === 'remove' || one.type === 'rename')
+      damageFileName(files, batches, one, touched);
     else {
       isForged = true;
       forge(files, batches, one);
@@ -158,11 +159,11 @@ function segmentNameOf(number: number): string {
   return `wal-${String(Math.max(0, number)).padStart(16, '0')}.log`;
 }
 
-function fileAt(files: ReadonlyMap<string, Uint8Array>, place: number): [string, Uint8Array] {
-  return defined([...files][place % Math.max(1, files.size)], 'a log has a file');
+function fileAt(files: ReadonlyMap<string, Uint8Array>, index: number): [string, Uint8Array] {
+  return defined([...files][index % Math.max(1, files.size)], 'a log has a file');
 }
 
-function harmBytes(
+function damageBytes(
   files: Map<string, Uint8Array>,
   batches: readonly StoredBatch[],
   one: Extract<Damage, { readonly type: 'bytes' }>,
@@ -178,7 +179,7 @@ function harmBytes(
   }
 }
 
-function harmName(
+function damageFileName(
   files: Map<string, Uint8Array>,
   batches: readonly StoredBatch[],
   one: Extract<Damage, { readonly type: 'remove' | 'rename' }>,
@@ -217,8 +218,8 @@ function forge(
 }
 
 /** Restarts the node on the damaged WAL, checks its state, and returns the kind of outcome. */
-async function restart(states: States, { disk, touched, isForged }: Harmed): Promise<string> {
-  const restoredStates: Restored[] = [];
+async function restart(states: States, { disk, touched, isForged }: DamagedDisk): Promise<string> {
+  const restoredStates: RestoredState[] = [];
   const drivers = new TestDrivers(1, 'always', {
     observer: () => ({
       restored: (restored) => void restoredStates.push(restored),
@@ -244,16 +245,16 @@ async function restart(states: States, { disk, touched, isForged }: Harmed): Pro
   await drivers.elect();
   assert.deepEqual(drivers.fatal, [], 'the node stopped after it had started');
   if (isForged) return 'accepted a forged batch with valid checksums';
-  return nothingLost(states, restored, touched);
+  return checkNothingLost(states, restored, touched);
 }
 
 /**
  * Checks that the restored state is an acknowledged one, and that every later batch was damaged.
  * Damage at the end of a log is indistinguishable from a torn write.
  */
-function nothingLost(
+function checkNothingLost(
   states: States,
-  { hardState, entries }: Restored,
+  { hardState, entries }: RestoredState,
   touched: ReadonlySet<number>,
 ): string {
   const found = states.findLastIndex(

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import type autocannon from 'autocannon';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { Ledger } from './ledger.ts';
+import type { OperationLedger } from './ledger.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
 interface Internals extends EventEmitter {
@@ -23,7 +23,7 @@ interface Internals extends EventEmitter {
  * closes a connection, it reports nothing, keeps the lost request in its queue, and times every later
  * response from an earlier request. It also ignores `Connection: close`.
  */
-export function accountFor(client: autocannon.Client, ledger: Ledger): void {
+export function accountFor(client: autocannon.Client, ledger: OperationLedger): void {
   const internals = client as unknown as Internals;
   const connect = internals._connect.bind(client);
   const send = internals._doRequest.bind(client);

@@ -8,7 +8,7 @@
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import type { Answers } from './ceiling.ts';
+import type { CannedResponses } from './ceiling.ts';
 
 const { values } = parseArgs({ options: { port: { type: 'string' } } });
 
@@ -22,8 +22,8 @@ function prepare(body: string): Reply {
   };
 }
 
-function listen(answers: Answers): void {
-  const replies = new Map(Object.entries(answers).map(([what, body]) => [what, prepare(body)]));
+function listen(responses: CannedResponses): void {
+  const replies = new Map(Object.entries(responses).map(([what, body]) => [what, prepare(body)]));
   const empty = prepare('{}');
   const replyTo = ({ method = '', url = '' }: http.IncomingMessage): Reply =>
     replies.get(`${method} ${url}`) ?? replies.get(method) ?? empty;
@@ -39,5 +39,5 @@ function listen(answers: Answers): void {
 
 const lines = createInterface({ input: process.stdin });
 // The parent process wrote this line, so it needs no validation.
-lines.once('line', (line) => listen(JSON.parse(line) as Answers));
+lines.once('line', (line) => listen(JSON.parse(line) as CannedResponses));
 lines.on('close', () => process.exit(0));

@@ -9,10 +9,10 @@ const PROGRAM = fileURLToPath(new URL('./bare-server.ts', import.meta.url));
 const START_LIMIT_MS = 20_000;
 
 /** The bare server's response bodies, by method and path (`POST /txn`) or by method (`GET`). */
-export type Answers = Readonly<Record<string, string>>;
+export type CannedResponses = Readonly<Record<string, string>>;
 
 /** A bare HTTP server process, which shows the limit of the machine and load generator. */
-export interface Ceiling extends AsyncDisposable {
+export interface CeilingServer extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
 }
@@ -23,8 +23,8 @@ export async function startCeiling(options: {
   readonly directory: string;
   readonly port: number;
   /** The responses of the store under test. */
-  readonly answers: Answers;
-}): Promise<Ceiling> {
+  readonly answers: CannedResponses;
+}): Promise<CeilingServer> {
   const { directory, port, answers } = options;
   mkdirSync(directory, { recursive: true });
   const server = await startProcess(
@@ -34,8 +34,8 @@ export async function startCeiling(options: {
   );
   const url = `http://127.0.0.1:${port}`;
   try {
-    server.tell(`${JSON.stringify(answers)}\n`);
-    await answering(url);
+    server.writeStdin(`${JSON.stringify(answers)}\n`);
+    await waitUntilResponding(url);
   } catch (error) {
     await server[Symbol.asyncDispose]();
     throw error;
@@ -43,7 +43,7 @@ export async function startCeiling(options: {
   return { url, pid: server.pid, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };
 }
 
-async function answering(url: string): Promise<void> {
+async function waitUntilResponding(url: string): Promise<void> {
   const deadline = performance.now() + START_LIMIT_MS;
   for (;;) {
     try {

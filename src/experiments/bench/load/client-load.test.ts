@@ -4,7 +4,7 @@ import type { Clock } from '../../../contracts/clock.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
 import { loadByClients, performAll } from './client-load.ts';
-import { Tally } from '../../../analysis/statistics/operation-counts.ts';
+import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import { TIMEOUT_NS } from './ledger.ts';
 
 const READ = { f: 'read', key: 'k', value: null };
@@ -118,7 +118,7 @@ test.each([undefined, 0.01])(
 
 test('performAll runs and counts each invocation once', async () => {
   let count = 0;
-  const tally = new Tally(TIMEOUT_NS);
+  const tally = new OperationCounter(TIMEOUT_NS);
   await performAll(
     {
       clock: systemClock(),

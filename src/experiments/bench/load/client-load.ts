@@ -1,14 +1,14 @@
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import { nodeId } from '../../../contracts/names.ts';
-import type { Generator, Source } from '../../../contracts/workload.ts';
+import type { Generator, OperationSource } from '../../../contracts/workload.ts';
 import { interpret } from '../../../harness/interpreter/interpreter.ts';
 import { closedLoop, type Pace } from '../../../harness/interpreter/pace.ts';
 import type { OperationRecorder, StartedOperation } from '../../../harness/interpreter/ports.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import { type CountedTime, passTime } from './counted-time.ts';
-import type { Tally } from '../../../analysis/statistics/operation-counts.ts';
-import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
+import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
+import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
+import { OperationLedger, type LoadResult, TIMEOUT_NS } from './ledger.ts';
 import { Schedule } from './schedule.ts';
 
 /** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
@@ -16,14 +16,14 @@ const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
 /** A placeholder node id. The clients connect to one fixed URL. */
 const NODE = nodeId('n1');
 
-interface Clients {
+interface ClientPool {
   readonly clock: Clock;
   readonly connect: () => Client;
   /** The number of clients, each with at most one operation in flight. */
   readonly connections: number;
 }
 
-export interface ClientLoad extends Clients, CountedTime {
+export interface ClientLoad extends ClientPool, LoadTiming {
   readonly draw: () => Invocation;
   /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
   readonly ratePerSecond: number | undefined;
@@ -33,9 +33,9 @@ export interface ClientLoad extends Clients, CountedTime {
  * Generates load with the target's own clients. After the measured interval, overdue operations are
  * still sent for one timeout period, and operations in flight are awaited.
  */
-export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
+export async function loadByClients(options: ClientLoad): Promise<LoadResult> {
   const { clock, draw, ratePerSecond, connections, timeoutNs = TIMEOUT_NS } = options;
-  const ledger = new Ledger(timeoutNs);
+  const ledger = new OperationLedger(timeoutNs);
   const schedule =
     ratePerSecond === undefined ? undefined : new Schedule({ clock, ratePerSecond, connections });
   const stop = new AbortController();
@@ -68,7 +68,7 @@ export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
   };
   let seconds: number;
   try {
-    seconds = await passTime({ ...options, signal }, interval);
+    seconds = await runMeasuredInterval({ ...options, signal }, interval);
     if (schedule !== undefined) {
       await clock.sleep(timeoutNs, AbortSignal.any([signal, schedule.drained]));
     }
@@ -84,7 +84,7 @@ export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
 
 /** Performs each invocation once, and counts its outcome in `tally`. */
 export async function performAll(
-  options: Clients & { readonly signal: AbortSignal; readonly tally: Tally },
+  options: ClientPool & { readonly signal: AbortSignal; readonly tally: OperationCounter },
   invocations: readonly Invocation[],
 ): Promise<void> {
   const { clock, signal, tally } = options;
@@ -108,9 +108,9 @@ export async function performAll(
 }
 
 async function perform(
-  { clock, connect, connections }: Clients,
+  { clock, connect, connections }: ClientPool,
   what: {
-    readonly source: Source;
+    readonly source: OperationSource;
     readonly pace: Pace;
     readonly pauseAfterFailNs: number;
     readonly timeoutNs: number;

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { sumCounts } from '../../../analysis/statistics/operation-counts.ts';
 import { loadByHttp } from './http-load.ts';
 
-async function serve(answer: http.RequestListener): Promise<string> {
-  const server = http.createServer(answer).listen(0, '127.0.0.1');
+async function serve(respond: http.RequestListener): Promise<string> {
+  const server = http.createServer(respond).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -16,9 +16,9 @@ async function serve(answer: http.RequestListener): Promise<string> {
 const TIME = { leadInMs: 20, measuredMs: 200 };
 
 test('each HTTP connection cycles through its own requests', async () => {
-  const asked = new Set<string>();
+  const received = new Set<string>();
   const url = await serve((request, response) => {
-    asked.add(`${request.method} ${request.url}`);
+    received.add(`${request.method} ${request.url}`);
     request.resume().on('end', () => response.end('{}'));
   });
   const seen = await loadByHttp({
@@ -30,7 +30,7 @@ test('each HTTP connection cycles through its own requests', async () => {
       { method: 'PUT', path: `/${connection}`, body: '1' },
     ],
   });
-  expect([...asked].toSorted()).toEqual(['GET /0', 'GET /1', 'PUT /0', 'PUT /1']);
+  expect([...received].toSorted()).toEqual(['GET /0', 'GET /1', 'PUT /0', 'PUT /1']);
   expect(seen.counts.errorKinds).toEqual([]);
   expect(seen.latency.count).toBeGreaterThan(0);
 });
@@ -40,13 +40,13 @@ const requestsOf = () => [{ method: 'GET', path: '/' }] as const;
 /** Loads a server from one connection until it has received `count` requests. */
 async function loadFor(
   count: number,
-  answer: (response: http.ServerResponse, index: number) => void,
+  respond: (response: http.ServerResponse, index: number) => void,
 ) {
   const stop = new AbortController();
   let received = 0;
   const url = await serve((_, response) => {
     if (++received === count) stop.abort();
-    answer(response, received);
+    respond(response, received);
   });
   const seen = await loadByHttp({
     leadInMs: 0,

@@ -2,10 +2,10 @@ import autocannon from 'autocannon';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { accountFor } from './autocannon-client.ts';
-import { type CountedTime, passTime } from './counted-time.ts';
-import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
+import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
+import { OperationLedger, type LoadResult, TIMEOUT_NS } from './ledger.ts';
 
-export interface HttpLoad extends CountedTime {
+export interface HttpLoad extends LoadTiming {
   /** The base URL of one server. */
   readonly url: string;
   readonly connections: number;
@@ -19,9 +19,9 @@ const SPARE_SECONDS = 24 * 3600;
  * Generates closed-loop load with autocannon: each connection sends its next request after the
  * previous response. Requests in flight at the end are awaited, up to their timeout.
  */
-export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
+export async function loadByHttp(options: HttpLoad): Promise<LoadResult> {
   const { url, connections, requestsOf, leadInMs, measuredMs, timeoutNs = TIMEOUT_NS } = options;
-  const ledger = new Ledger(timeoutNs);
+  const ledger = new OperationLedger(timeoutNs);
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
   // A rejection is handled below, where the promise is awaited.
@@ -31,7 +31,7 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
       url,
       connections,
       setupClient(client) {
-        client.setRequests(requestsOf(opened++).map(asSent));
+        client.setRequests(requestsOf(opened++).map(toAutocannonRequest));
         accountFor(client, ledger);
       },
       timeout: timeoutNs / SECOND,
@@ -43,7 +43,7 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
     (error: unknown, result) => (error === null ? done.resolve(result) : done.reject(error)),
   );
   try {
-    const seconds = await passTime(options, ledger);
+    const seconds = await runMeasuredInterval(options, ledger);
     await done.promise;
     return ledger.close(seconds);
   } finally {
@@ -52,7 +52,7 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
 }
 
 /** Returns a copy, because autocannon mutates the requests that it is given. */
-function asSent({ headers, ...request }: HttpRequest): autocannon.Request {
+function toAutocannonRequest({ headers, ...request }: HttpRequest): autocannon.Request {
   const type = request.body === undefined ? {} : { 'content-type': 'application/json' };
   return { ...request, headers: { ...type, ...headers } };
 }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
-import { DISTRIBUTIONS, keyDrawer } from './keys.ts';
+import { DISTRIBUTIONS, createKeySampler } from './keys.ts';
 
 const KEYS = 100;
 const DRAWS = 20_000;
 
 function counts(distribution: (typeof DISTRIBUTIONS)[number]): readonly number[] {
-  const draw = keyDrawer(KEYS, distribution);
+  const draw = createKeySampler(KEYS, distribution);
   const random = makeRandom(1);
   const found = Array.from({ length: KEYS }, () => 0);
   for (let i = 0; i < DRAWS; i++) {

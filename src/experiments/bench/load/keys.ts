@@ -8,7 +8,10 @@ export type Distribution = (typeof DISTRIBUTIONS)[number];
 const ZIPFIAN_EXPONENT = 0.99;
 
 /** Returns a sampler of key numbers from 0. Zipfian makes the low keys the most frequent. */
-export function keyDrawer(keys: number, distribution: Distribution): (random: Random) => number {
+export function createKeySampler(
+  keys: number,
+  distribution: Distribution,
+): (random: Random) => number {
   switch (distribution) {
     case 'uniform':
       return (random) => random.integer(0, keys - 1);

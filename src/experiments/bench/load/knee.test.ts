@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { KneeSearch } from './knee.ts';
-import { figuresWith, withErrors } from './testing/figures.ts';
+import { makeMeasurement, withErrors } from './testing/figures.ts';
 
 const BOUND = { text: 'p99 < 20ms', quantile: 'p99', limitNs: 20e6, maxErrorRate: 0 } as const;
 
@@ -11,7 +11,7 @@ function search(breaksAt: number, first = 100) {
   for (let rate = knee.next; rate !== undefined; rate = knee.next) {
     rates.push(rate);
     const latencyNs = rate < breaksAt ? 1e6 : 30e6;
-    knee.take(figuresWith({ askedPerSecond: rate, perSecond: rate }, latencyNs));
+    knee.take(makeMeasurement({ askedPerSecond: rate, perSecond: rate }, latencyNs));
   }
   return { ...knee.found, rates };
 }
@@ -46,12 +46,12 @@ test.each([
   ['errors and latency', withErrors(1), 30e6, ['errors', 'latency']],
 ])('the knee search reports why a rate failed: %s', (_, change, latencyNs, brokenBy) => {
   const knee = new KneeSearch(BOUND, 100);
-  knee.take(figuresWith({ askedPerSecond: 100, perSecond: 100, ...change }, latencyNs));
+  knee.take(makeMeasurement({ askedPerSecond: 100, perSecond: 100, ...change }, latencyNs));
   expect(knee.found).toMatchObject({ brokenPerSecond: 100, brokenBy });
 });
 
 test('a latency bound may allow a nonzero error rate', () => {
   const knee = new KneeSearch({ ...BOUND, maxErrorRate: 0.1 }, 100);
-  knee.take(figuresWith({ askedPerSecond: 100, perSecond: 90, ...withErrors(100) }));
+  knee.take(makeMeasurement({ askedPerSecond: 100, perSecond: 90, ...withErrors(100) }));
   expect(knee.found).toMatchObject({ keptPerSecond: 100, brokenBy: [] });
 });

@@ -1,10 +1,10 @@
-import { fellBehind, type Figures, hasTooManyErrors } from './figures.ts';
+import { fellBehind, type Measurement, hasTooManyErrors } from './measurement.ts';
 
 export const QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof QUANTILES)[number];
 
 /** An upper bound on a latency quantile. */
-export interface Bound {
+export interface LatencyBound {
   /** The bound as the user wrote it, such as `p99 < 20ms`. */
   readonly text: string;
   readonly quantile: Quantile;
@@ -17,7 +17,7 @@ export interface Bound {
 export type KneeReason = 'errors' | 'latency' | 'backlog';
 
 /** The number of bisections between the last good and first bad rate, which leave a 9% gap. */
-const HALVINGS = 3;
+const BISECTIONS = 3;
 /** An upper limit for the search, above what Gong's clients can generate. */
 const RATE_MAX = 1_000_000;
 
@@ -36,54 +36,54 @@ export interface Knee {
 
 /** Searches for the knee: doubles the rate until the bound is violated, then bisects. */
 export class KneeSearch {
-  readonly #bound: Bound;
-  #kept: number | undefined;
-  #broken: number | undefined;
+  readonly #bound: LatencyBound;
+  #highestGoodRate: number | undefined;
+  #lowestBadRate: number | undefined;
   #brokenBy: readonly KneeReason[] = [];
   #halvings = 0;
   #next: number;
 
-  constructor(bound: Bound, firstPerSecond: number) {
+  constructor(bound: LatencyBound, firstPerSecond: number) {
     this.#bound = bound;
     this.#next = firstPerSecond;
   }
 
   /** The next rate to measure; undefined once the search has ended. */
   get next(): number | undefined {
-    const isOver = this.#halvings > HALVINGS || this.#next > RATE_MAX;
-    return isOver || (this.#broken !== undefined && this.#kept === undefined)
+    const isOver = this.#halvings > BISECTIONS || this.#next > RATE_MAX;
+    return isOver || (this.#lowestBadRate !== undefined && this.#highestGoodRate === undefined)
       ? undefined
       : this.#next;
   }
 
   /** Records the measurement at the rate `next`. */
-  take(figures: Figures): void {
+  take(figures: Measurement): void {
     const reasons = findReasons(this.#bound, figures);
-    if (reasons.length === 0) this.#kept = this.#next;
+    if (reasons.length === 0) this.#highestGoodRate = this.#next;
     else {
-      this.#broken = this.#next;
+      this.#lowestBadRate = this.#next;
       this.#brokenBy = reasons;
     }
-    if (this.#broken === undefined) {
+    if (this.#lowestBadRate === undefined) {
       this.#next *= 2;
       return;
     }
     this.#halvings += 1;
     // The geometric mean bisects the ratio between the rates.
-    this.#next = Math.round(Math.sqrt((this.#kept ?? 0) * this.#broken));
+    this.#next = Math.round(Math.sqrt((this.#highestGoodRate ?? 0) * this.#lowestBadRate));
   }
 
   get found(): Omit<Knee, 'operation' | 'connections'> {
     return {
       bound: this.#bound.text,
-      keptPerSecond: this.#kept ?? null,
-      brokenPerSecond: this.#broken ?? null,
+      keptPerSecond: this.#highestGoodRate ?? null,
+      brokenPerSecond: this.#lowestBadRate ?? null,
       brokenBy: this.#brokenBy,
     };
   }
 }
 
-function findReasons(bound: Bound, figures: Figures): readonly KneeReason[] {
+function findReasons(bound: LatencyBound, figures: Measurement): readonly KneeReason[] {
   const { latency } = figures;
   const reasons: KneeReason[] = [];
   if (hasTooManyErrors(figures, bound.maxErrorRate)) reasons.push('errors');

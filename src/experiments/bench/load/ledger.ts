@@ -4,7 +4,7 @@ import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import {
   NEVER_SENT,
   type OperationCounts,
-  Tally,
+  OperationCounter,
 } from '../../../analysis/statistics/operation-counts.ts';
 
 /** How long a load generator waits for the response to one operation. */
@@ -13,7 +13,7 @@ export const TIMEOUT_NS: number = 10 * SECOND;
 export const SLOW_ERROR_NS: number = SECOND;
 
 /** The result of one load. */
-export interface LoadSeen {
+export interface LoadResult {
   /** The length of the measured interval. */
   readonly seconds: number;
   /** Operations that succeeded within the measured interval: the basis of the throughput. */
@@ -33,10 +33,10 @@ export interface LoadSeen {
  * measured interval, and otherwise to the measurement. A stall therefore counts even if it begins
  * before the interval or outlasts it.
  */
-export class Ledger {
+export class OperationLedger {
   readonly #latency = new LatencyHistogram();
-  readonly #leadIn: Tally;
-  readonly #measured: Tally;
+  readonly #leadIn: OperationCounter;
+  readonly #measured: OperationCounter;
   #phase: 'lead-in' | 'measuring' | 'draining' = 'lead-in';
   #sent = 0;
   #inFlight = 0;
@@ -45,8 +45,8 @@ export class Ledger {
   #slowErrorNs = 0;
 
   constructor(timeoutNs: number) {
-    this.#leadIn = new Tally(timeoutNs);
-    this.#measured = new Tally(timeoutNs);
+    this.#leadIn = new OperationCounter(timeoutNs);
+    this.#measured = new OperationCounter(timeoutNs);
   }
 
   /** How many operations were sent, including those of the lead-in. */
@@ -102,7 +102,7 @@ export class Ledger {
   }
 
   /** @throws InvariantError if an operation has no outcome */
-  close(seconds: number): LoadSeen {
+  close(seconds: number): LoadResult {
     assert(this.#inFlight === 0, 'every operation that was sent has exactly one outcome');
     return {
       seconds,

@@ -1,20 +1,20 @@
 // The entry point of the child process that `LoadProcess` starts.
 import { defined } from '../../../lib/assert.ts';
 import { loadByHttp } from './http-load.ts';
-import type { FromLoadProcess, LoadAsked, ToLoadProcess } from './load-process.ts';
+import type { FromLoadProcess, LoadRequest, ToLoadProcess } from './load-process.ts';
 
 let stopped = new AbortController();
 let go = Promise.withResolvers<void>();
 
-const say = (message: FromLoadProcess): void => void process.send?.(message);
+const send = (message: FromLoadProcess): void => void process.send?.(message);
 
-async function reach(type: 'begin' | 'end'): Promise<void> {
+async function notifyAndWait(type: 'begin' | 'end'): Promise<void> {
   go = Promise.withResolvers();
-  say({ type });
+  send({ type });
   await go.promise;
 }
 
-async function load({ url, requests, ...time }: LoadAsked): Promise<void> {
+async function load({ url, requests, ...time }: LoadRequest): Promise<void> {
   stopped = new AbortController();
   const { latency, ...seen } = await loadByHttp({
     url,
@@ -22,19 +22,19 @@ async function load({ url, requests, ...time }: LoadAsked): Promise<void> {
     requestsOf: (connection) => defined(requests[connection], 'the requests of the connection'),
     ...time,
     signal: stopped.signal,
-    begin: () => reach('begin'),
-    end: () => reach('end'),
+    begin: () => notifyAndWait('begin'),
+    end: () => notifyAndWait('end'),
   });
-  say({ type: 'seen', seen, histogram: latency.encode() });
+  send({ type: 'seen', seen, histogram: latency.encode() });
 }
 
 process.on('message', (message: ToLoadProcess) => {
   if (message.type === 'go') return go.resolve();
   if (message.type === 'stop') return stopped.abort();
-  load(message.request).catch((error: Error) => say({ type: 'failed', error }));
+  load(message.request).catch((error: Error) => send({ type: 'failed', error }));
 });
 // The parent process has exited.
 process.on('disconnect', () => process.exit());
 // Ctrl-C reaches every process in the terminal, but the parent decides when to stop.
 process.on('SIGINT', () => {});
-say({ type: 'ready' });
+send({ type: 'ready' });

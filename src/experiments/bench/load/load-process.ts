@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import type { HttpLoad } from './http-load.ts';
-import { type LoadSeen, TIMEOUT_NS } from './ledger.ts';
+import { type LoadResult, TIMEOUT_NS } from './ledger.ts';
 
 const PROGRAM = new URL('./load-process-main.ts', import.meta.url);
 /**
@@ -16,7 +16,7 @@ const MEMORY_FLAG = '--no-memory-reducer';
 /** autocannon's timer causes this harmless warning when a request times out. */
 const WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
-export interface LoadAsked {
+export interface LoadRequest {
   readonly url: string;
   /** The requests that each connection sends in a loop. */
   readonly requests: readonly (readonly HttpRequest[])[];
@@ -26,7 +26,7 @@ export interface LoadAsked {
 }
 
 export type ToLoadProcess =
-  | { readonly type: 'load'; readonly request: LoadAsked }
+  | { readonly type: 'load'; readonly request: LoadRequest }
   /** The parent has run its `begin` or `end` callback. */
   | { readonly type: 'go' }
   | { readonly type: 'stop' };
@@ -35,7 +35,11 @@ export type FromLoadProcess =
   | { readonly type: 'ready' }
   /** The measured interval is about to start or has just ended. The child waits for `go`. */
   | { readonly type: 'begin' | 'end' }
-  | { readonly type: 'seen'; readonly seen: Omit<LoadSeen, 'latency'>; readonly histogram: string }
+  | {
+      readonly type: 'seen';
+      readonly seen: Omit<LoadResult, 'latency'>;
+      readonly histogram: string;
+    }
   | { readonly type: 'failed'; readonly error: Error };
 
 /**
@@ -63,19 +67,19 @@ export class LoadProcess implements AsyncDisposable {
   }
 
   /** Runs one load; calls must not overlap. Rejects if the process exits or the load fails. */
-  async load(options: HttpLoad): Promise<LoadSeen> {
+  async load(options: HttpLoad): Promise<LoadResult> {
     const { url, connections, requestsOf, leadInMs, measuredMs, signal } = options;
     const { timeoutNs = TIMEOUT_NS } = options;
     const requests = Array.from({ length: connections }, (_, i) => requestsOf(i));
-    const seen = Promise.withResolvers<LoadSeen>();
-    const hear = (message: FromLoadProcess): void => {
+    const seen = Promise.withResolvers<LoadResult>();
+    const onMessage = (message: FromLoadProcess): void => {
       switch (message.type) {
         case 'ready':
           return;
         case 'begin':
         case 'end':
           void Promise.resolve(options[message.type]?.()).then(
-            () => this.#tell({ type: 'go' }),
+            () => this.#send({ type: 'go' }),
             seen.reject,
           );
           return;
@@ -88,17 +92,17 @@ export class LoadProcess implements AsyncDisposable {
           return seen.reject(message.error);
       }
     };
-    const stop = (): void => this.#tell({ type: 'stop' });
+    const stop = (): void => this.#send({ type: 'stop' });
     const lost = (): void => seen.reject(new Error('the load generator exited unexpectedly'));
-    this.#child.on('message', hear);
+    this.#child.on('message', onMessage);
     this.#child.once('exit', lost);
     signal?.addEventListener('abort', stop);
     try {
-      this.#tell({ type: 'load', request: { url, requests, leadInMs, measuredMs, timeoutNs } });
+      this.#send({ type: 'load', request: { url, requests, leadInMs, measuredMs, timeoutNs } });
       if (signal?.aborted === true) stop();
       return await seen.promise;
     } finally {
-      this.#child.off('message', hear);
+      this.#child.off('message', onMessage);
       this.#child.off('exit', lost);
       signal?.removeEventListener('abort', stop);
     }
@@ -109,7 +113,7 @@ export class LoadProcess implements AsyncDisposable {
     await this.#exited;
   }
 
-  #tell(message: ToLoadProcess): void {
+  #send(message: ToLoadProcess): void {
     // If the child has exited, the pending load is rejected by the exit handler.
     if (this.#child.connected) this.#child.send(message);
   }

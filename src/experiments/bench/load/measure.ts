@@ -3,28 +3,28 @@ import type { NodeId } from '../../../contracts/names.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { loadByClients } from './client-load.ts';
-import type { CountedTime } from './counted-time.ts';
+import type { LoadTiming } from './load-timing.ts';
 import { errorRateOf } from '../../../analysis/statistics/operation-counts.ts';
-import type { Figures } from './figures.ts';
-import type { LoadSeen } from './ledger.ts';
+import type { Measurement } from './measurement.ts';
+import type { LoadResult } from './ledger.ts';
 import type { LoadProcess } from './load-process.ts';
-import { Meter } from './meter.ts';
-import { type Data, type Operation, operationDrawer } from './operations.ts';
-import type { Store } from './store.ts';
+import { ResourceMeter } from './meter.ts';
+import { type Dataset, type BenchOperation, createOperationSampler } from './operations.ts';
+import type { BenchCluster } from './store.ts';
 
 /** One entry of the benchmark matrix. */
-export interface Cell {
-  readonly operation: Operation;
+export interface BenchCombination {
+  readonly operation: BenchOperation;
   readonly connections: number;
   /** The rate of an open loop; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
 }
 
-export interface MeasureOptions extends Pick<CountedTime, 'leadInMs' | 'measuredMs' | 'signal'> {
-  readonly store: Store;
+export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredMs' | 'signal'> {
+  readonly store: BenchCluster;
   /** The process that generates load for HTTP targets. */
   readonly sender: LoadProcess;
-  readonly data: Data;
+  readonly data: Dataset;
   readonly clock: Clock;
   readonly seed: string;
   /** The URL of the bare baseline server, if there is one. */
@@ -36,23 +36,27 @@ export interface MeasureOptions extends Pick<CountedTime, 'leadInMs' | 'measured
 /** The bare server is measured for this share of the time, because it varies less than a store. */
 const CEILING_SHARE = 0.5;
 /** The number of requests to precompute across all connections, and their memory limit. */
-const PREPARED = 4096;
+const PREPARED_REQUESTS = 4096;
 const PREPARED_BYTES_MAX = 128 * 2 ** 20;
 /** The approximate size of a request without its value. */
 const REQUEST_BYTES = 512;
 
 /** Measures one combination against the store, and then against the bare server. */
-export async function measure(cell: Cell, options: MeasureOptions): Promise<Figures> {
+export async function measure(
+  combination: BenchCombination,
+  options: MeasureOptions,
+): Promise<Measurement> {
   const { store, leadInMs, measuredMs, signal } = options;
-  const { operation, connections, ratePerSecond } = cell;
+  const { operation, connections, ratePerSecond } = combination;
   const leader = await store.leader();
-  const meter = new Meter(store.groups(), options.sender.pid);
+  const meter = new ResourceMeter(store.groups(), options.sender.pid);
   // The load does not wait for these requests: a stalled store would postpone its own measurement.
   const syncs: Promise<number | undefined>[] = [];
   const readSyncs = (): void => void syncs.push(store.syncs(leader).catch(() => undefined));
   const time = { leadInMs, measuredMs, signal };
-  const requestsOf = ratePerSecond === undefined ? preparedRequests(cell, options) : undefined;
-  const seen = await load(cell, options, {
+  const requestsOf =
+    ratePerSecond === undefined ? prepareRequests(combination, options) : undefined;
+  const seen = await load(combination, options, {
     leader,
     requestsOf,
     time: {
@@ -108,7 +112,7 @@ export async function measure(cell: Cell, options: MeasureOptions): Promise<Figu
 type RequestsOf = (connection: number) => readonly HttpRequest[];
 
 function load(
-  { operation, connections, ratePerSecond }: Cell,
+  { operation, connections, ratePerSecond }: BenchCombination,
   { store, sender, data, clock, seed }: MeasureOptions,
   {
     leader,
@@ -117,15 +121,15 @@ function load(
   }: {
     readonly leader: NodeId;
     readonly requestsOf: RequestsOf | undefined;
-    readonly time: CountedTime;
+    readonly time: LoadTiming;
   },
-): Promise<LoadSeen> {
+): Promise<LoadResult> {
   const url = store.url(leader);
   // An open loop uses the harness's clients, which know each operation's scheduled time. autocannon
   // would send each second's requests in a burst and estimate the latencies afterwards.
   if (requestsOf !== undefined) return sender.load({ ...time, url, connections, requestsOf });
   const random = makeRandom(seed).fork(operation.name);
-  const draw = operationDrawer(operation, data);
+  const draw = createOperationSampler(operation, data);
   const { model, readMode } = operation;
   return loadByClients({
     ...time,
@@ -138,20 +142,20 @@ function load(
 }
 
 /** Precomputes the HTTP requests. Returns undefined if the target does not define them. */
-function preparedRequests(
-  { operation, connections }: Cell,
+function prepareRequests(
+  { operation, connections }: BenchCombination,
   { store, data, seed }: MeasureOptions,
 ): RequestsOf | undefined {
   const { requests } = store.target;
   if (requests === undefined) return undefined;
-  const draw = operationDrawer(operation, data);
+  const draw = createOperationSampler(operation, data);
   const count = Math.min(
-    Math.max(PREPARED, data.keys),
+    Math.max(PREPARED_REQUESTS, data.keys),
     PREPARED_BYTES_MAX / (data.valueBytes + REQUEST_BYTES),
   );
   const each = Math.ceil(count / connections);
   const request = (random: ReturnType<typeof makeRandom>): HttpRequest | undefined =>
-    requests.requestOf(draw(random), operation);
+    requests.buildRequest(draw(random), operation);
   if (request(makeRandom(seed)) === undefined) return undefined;
   return (connection) => {
     const random = makeRandom(seed).fork(`${operation.name} ${connection}`);

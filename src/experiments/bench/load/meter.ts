@@ -1,18 +1,18 @@
 import { availableParallelism } from 'node:os';
-import { type Limit, limitOf, type Used } from './figures.ts';
+import { type Bottleneck, findBottleneck, type ResourceUse } from './measurement.ts';
 import { ProcessTree } from '../../../lib/processes/tree.ts';
-import { cpuSecondsOfMachine, type ProcessUse, useOf } from '../../../lib/processes/use.ts';
+import { cpuSecondsOfMachine, type ProcessUsage, readUsage } from '../../../lib/processes/usage.ts';
 
 interface Reading {
   readonly atMs: number;
-  readonly nodes: ReadonlyMap<string, ProcessUse>;
+  readonly nodes: ReadonlyMap<string, ProcessUsage>;
   /** The combined use of this process and the load process. */
-  readonly generator: ProcessUse;
+  readonly generator: ProcessUsage;
   readonly machineSeconds: number | undefined;
 }
 
 /** Measures the resource use of the nodes, the load generator and the machine over an interval. */
-export class Meter {
+export class ResourceMeter {
   readonly #trees: ReadonlyMap<string, ProcessTree>;
   readonly #generators: readonly number[];
   #first: Reading | undefined;
@@ -34,10 +34,10 @@ export class Meter {
 
   /** Returns the resource use between `begin` and `end`. */
   used(): {
-    readonly nodes: Readonly<Record<string, Used>>;
-    readonly generator: Used;
+    readonly nodes: Readonly<Record<string, ResourceUse>>;
+    readonly generator: ResourceUse;
     readonly othersCores: number | null;
-    readonly limit: Limit;
+    readonly limit: Bottleneck;
   } {
     const last = this.#last ?? this.#read();
     const first = this.#first ?? last;
@@ -59,29 +59,36 @@ export class Meter {
       nodes,
       generator,
       othersCores: machineCores === undefined ? null : Math.max(0, machineCores - own),
-      limit: limitOf({ nodes, generator, machineCores, cores }),
+      limit: findBottleneck({ nodes, generator, machineCores, cores }),
     };
   }
 
   #read(): Reading {
-    const uses = Array.from(this.#trees, ([node, tree]) => [node, useOf(tree.members())] as const);
+    const uses = Array.from(
+      this.#trees,
+      ([node, tree]) => [node, readUsage(tree.members())] as const,
+    );
     return {
       atMs: performance.now(),
       nodes: new Map(uses.flatMap(([node, use]) => (use === undefined ? [] : [[node, use]]))),
-      generator: useOf(this.#generators) ?? ownUse(),
+      generator: readUsage(this.#generators) ?? ownUse(),
       machineSeconds: machineSeconds(),
     };
   }
 }
 
 /** The fallback without `/proc`, which has no per-thread figures. */
-function ownUse(): ProcessUse {
+function ownUse(): ProcessUsage {
   const { user, system } = process.cpuUsage();
   const memoryBytes = process.memoryUsage.rss();
   return { cpuSeconds: (user + system) / 1e6, threadSeconds: new Map(), memoryBytes };
 }
 
-function difference(before: ProcessUse | undefined, after: ProcessUse, seconds: number): Used {
+function difference(
+  before: ProcessUsage | undefined,
+  after: ProcessUsage,
+  seconds: number,
+): ResourceUse {
   let busiest = 0;
   for (const [thread, used] of after.threadSeconds) {
     busiest = Math.max(busiest, used - (before?.threadSeconds.get(thread) ?? 0));

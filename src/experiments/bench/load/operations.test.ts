@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
-import { firstWrites, type Operation, operationDrawer } from './operations.ts';
+import { firstWrites, type BenchOperation, createOperationSampler } from './operations.ts';
 
 const DATA = { keys: 10, distribution: 'uniform', valueBytes: 7 } as const;
 
-function draws(type: Operation['type'], readShare: number) {
+function draws(type: BenchOperation['type'], readShare: number) {
   const operation = { name: type, type, readShare, model: 'cas-register', readMode: 'x' };
-  const draw = operationDrawer(operation, DATA);
+  const draw = createOperationSampler(operation, DATA);
   const random = makeRandom(1);
   return Array.from({ length: 1000 }, () => draw(random));
 }

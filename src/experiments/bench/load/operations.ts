@@ -1,9 +1,9 @@
 import type { Invocation } from '../../../contracts/client.ts';
 import type { Random } from '../../../lib/prng.ts';
-import { type Distribution, keyDrawer } from './keys.ts';
+import { type Distribution, createKeySampler } from './keys.ts';
 
 /** A benchmarked operation type, or a mix of reads and writes. */
-export interface Operation {
+export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
   readonly name: string;
   readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn';
@@ -14,7 +14,7 @@ export interface Operation {
   readonly readShare: number;
 }
 
-export interface Data {
+export interface Dataset {
   readonly keys: number;
   readonly distribution: Distribution;
   readonly valueBytes: number;
@@ -26,11 +26,11 @@ const keyName = (key: number): string => `bench-${key}`;
 const TXN_GROUP = 'bench-txn';
 
 /** Returns a sampler of the load's invocations. */
-export function operationDrawer(
-  { type, readShare }: Operation,
-  { keys, distribution, valueBytes }: Data,
+export function createOperationSampler(
+  { type, readShare }: BenchOperation,
+  { keys, distribution, valueBytes }: Dataset,
 ): (random: Random) => Invocation {
-  const drawKey = keyDrawer(keys, distribution);
+  const drawKey = createKeySampler(keys, distribution);
   const values = twoValues(valueBytes);
   return (random) => {
     const key = keyName(drawKey(random));
@@ -50,7 +50,7 @@ export function operationDrawer(
 }
 
 /** Writes each key once, so that every read finds a value. */
-export function firstWrites({ keys, valueBytes }: Data): Invocation[] {
+export function firstWrites({ keys, valueBytes }: Dataset): Invocation[] {
   const [value = ''] = twoValues(valueBytes);
   return Array.from({ length: keys }, (_, key) => ({ f: 'write', key: keyName(key), value }));
 }

@@ -3,21 +3,26 @@ import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import type { Answers } from './ceiling.ts';
+import type { CannedResponses } from './ceiling.ts';
 import { performAll } from './client-load.ts';
-import { Tally } from '../../../analysis/statistics/operation-counts.ts';
+import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import { TIMEOUT_NS } from './ledger.ts';
-import { type Data, firstWrites, type Operation, operationDrawer } from './operations.ts';
-import type { Store } from './store.ts';
+import {
+  type Dataset,
+  firstWrites,
+  type BenchOperation,
+  createOperationSampler,
+} from './operations.ts';
+import type { BenchCluster } from './store.ts';
 
-export interface Prepared {
-  readonly store: Store;
-  readonly operations: readonly Operation[];
-  readonly data: Data;
+export interface PrepareOptions {
+  readonly store: BenchCluster;
+  readonly operations: readonly BenchOperation[];
+  readonly data: Dataset;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Counts the operations that prepare the measurements. */
-  readonly unmeasured: Tally;
+  readonly unmeasured: OperationCounter;
 }
 
 const CONNECTIONS = 32;
@@ -29,7 +34,7 @@ const SAMPLES = 64;
  *
  * @throws UserError (`infrastructure`, GONG-E314) if no write succeeds
  */
-export async function fill(prepared: Prepared): Promise<void> {
+export async function populateKeys(prepared: PrepareOptions): Promise<void> {
   const { store, operations, data, clock, signal, unmeasured } = prepared;
   const writer = operations.find(({ type }) => type !== 'txn');
   // Transactions write their own keys.
@@ -39,7 +44,7 @@ export async function fill(prepared: Prepared): Promise<void> {
   const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
   const writes = firstWrites(data);
   const clients = { clock, connect, connections: Math.min(CONNECTIONS, writes.length), signal };
-  const tally = new Tally(TIMEOUT_NS);
+  const tally = new OperationCounter(TIMEOUT_NS);
   await performAll({ ...clients, tally }, writes);
   const counts = tally.counts();
   unmeasured.add(counts);
@@ -54,17 +59,19 @@ export async function fill(prepared: Prepared): Promise<void> {
 }
 
 /** Samples the store's responses for the bare server; undefined without HTTP requests. */
-export async function answersOf(prepared: Prepared): Promise<Answers | undefined> {
+export async function sampleResponses(
+  prepared: PrepareOptions,
+): Promise<CannedResponses | undefined> {
   const { store, operations, data, signal } = prepared;
   const { requests } = store.target;
   if (requests === undefined) return undefined;
   const url = store.url(await store.leader());
   const answers: Record<string, string> = {};
   for (const operation of operations) {
-    const draw = operationDrawer(operation, data);
+    const draw = createOperationSampler(operation, data);
     const random = makeRandom('answers');
     for (let i = 0; i < SAMPLES && !signal.aborted; i++) {
-      const request = requests.requestOf(draw(random), operation);
+      const request = requests.buildRequest(draw(random), operation);
       if (request === undefined) return undefined;
       const { method, path } = request;
       // A response is stored by method and path, and by method for paths that contain a key.
@@ -83,7 +90,7 @@ export async function answersOf(prepared: Prepared): Promise<Answers | undefined
 async function sample(
   url: string,
   { method, path, body, headers }: HttpRequest,
-  { clock, unmeasured }: Prepared,
+  { clock, unmeasured }: PrepareOptions,
 ): Promise<string | undefined> {
   const sentNs = clock.now();
   try {

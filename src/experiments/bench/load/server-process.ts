@@ -15,7 +15,7 @@ const STOP_LIMIT_MS = 3000;
 export interface ServerProcess extends AsyncDisposable {
   readonly pid: number;
   /** Writes to the process's standard input. */
-  tell(text: string): void;
+  writeStdin(text: string): void;
   /** Sends SIGKILL and waits for the exit. */
   kill(): Promise<void>;
 }
@@ -46,6 +46,6 @@ export async function startProcess(
     await ended;
     clearTimeout(giveUp);
   };
-  const tell = (text: string): void => void child.stdin?.write(text);
-  return { pid: child.pid, tell, kill, [Symbol.asyncDispose]: stop };
+  const writeStdin = (text: string): void => void child.stdin?.write(text);
+  return { pid: child.pid, writeStdin, kill, [Symbol.asyncDispose]: stop };
 }

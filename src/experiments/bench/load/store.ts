@@ -3,12 +3,12 @@ import type { NodeId } from '../../../contracts/names.ts';
 import type { Target } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { assignRoles, withClients } from '../../../lib/roles.ts';
+import { assignRoles, selectServingNodes } from '../../../lib/roles.ts';
 
 const PROBE_NS_MAX = 2 * SECOND;
 
 /** A running cluster, from the load generator's point of view. */
-export class Store {
+export class BenchCluster {
   readonly target: Target;
   readonly #cluster: Cluster;
 
@@ -23,15 +23,18 @@ export class Store {
 
   /** Returns the leader with the highest term, which gets all load, or else the first node. */
   async leader(): Promise<NodeId> {
-    const nodes = withClients(this.#cluster.nodes, assignRoles(this.target.roles, this.#cluster));
+    const nodes = selectServingNodes(
+      this.#cluster.nodes,
+      assignRoles(this.target.roles, this.#cluster),
+    );
     const first = defined(nodes[0], 'a cluster has a node');
     if (this.target.hasLeader !== true || nodes.length === 1) return first;
-    const asked = nodes.map(async (node) => {
+    const probes = nodes.map(async (node) => {
       const status = await this.target.probe(this.url(node), PROBE_NS_MAX).catch(() => undefined);
       const isLeader = status !== undefined && 'role' in status && status.role === 'leader';
       return isLeader ? [{ node, term: status.term ?? 0 }] : [];
     });
-    const leaders = (await Promise.all(asked)).flat();
+    const leaders = (await Promise.all(probes)).flat();
     return leaders.toSorted((a, b) => b.term - a.term)[0]?.node ?? first;
   }
 

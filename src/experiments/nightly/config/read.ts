@@ -5,15 +5,17 @@ import { UserError } from '../../../lib/user-error.ts';
 import { readAsUtf8 } from '../../../results/text-file.ts';
 import { loadModule } from '../../../lib/modules/load-module.ts';
 import type { GongConfig } from './config.ts';
-import { CONFIG, NAMES } from './schema.ts';
+import { CONFIG_SCHEMA, PROPERTY_NAMES } from './schema.ts';
 
 const KIT_URL = new URL('./kit.ts', import.meta.url).href;
-const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
+const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
 
 /** The configuration file names, in order of precedence. */
-const FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((extension) => `gong.config.${extension}`);
+const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map(
+  (extension) => `gong.config.${extension}`,
+);
 
-export interface ReadConfig {
+export interface LoadedConfig {
   readonly file: string;
   readonly config: GongConfig;
 }
@@ -24,7 +26,7 @@ export interface ReadConfig {
  * @param named - the value of `--config`; by default the file in the working directory, if any
  * @throws UserError (`usage`) GONG-E380 if the file cannot be loaded, GONG-E381 if it is invalid
  */
-export async function readConfig(named?: string): Promise<ReadConfig | undefined> {
+export async function readConfig(named?: string): Promise<LoadedConfig | undefined> {
   const [file, ...ignored] = named === undefined ? findConfigs() : [named];
   if (file === undefined) return undefined;
   if (ignored.length > 0) {
@@ -33,15 +35,15 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
       `warning: using ${file} and ignoring ${others}; choose one with --config\n`,
     );
   }
-  const { exported, text } = await loaded(file);
-  const { success, data, error } = CONFIG.safeParse(exported);
+  const { exported, text } = await loadConfigFile(file);
+  const { success, data, error } = CONFIG_SCHEMA.safeParse(exported);
   if (success) return { file, config: data };
   const [issue] = error.issues;
-  const { place, why } = describeIssue(issue, text);
+  const { location, why } = describeIssue(issue, text);
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E381',
-    what: `invalid configuration in ${file}${place}`,
+    what: `invalid configuration in ${file}${location}`,
     why,
     fix: 'correct the file; docs/guides/nightly.md lists the valid properties',
   });
@@ -50,17 +52,19 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
 /** Lists the configuration files in the working directory by precedence, lower case first. */
 export function findConfigs(): readonly string[] {
   const names = globSync('gong.config.*').toSorted();
-  const spellings = FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known));
-  return [...new Set([...FILES.filter((name) => names.includes(name)), ...spellings])];
+  const spellings = CONFIG_FILES.flatMap((known) =>
+    names.filter((name) => name.toLowerCase() === known),
+  );
+  return [...new Set([...CONFIG_FILES.filter((name) => names.includes(name)), ...spellings])];
 }
 
-async function loaded(
+async function loadConfigFile(
   file: string,
 ): Promise<{ readonly exported: unknown; readonly text: string }> {
   try {
     const text = readAsUtf8(file).toString();
     if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
-    const module = await loadModule(path.resolve(file), PROVIDED);
+    const module = await loadModule(path.resolve(file), PROVIDED_MODULES);
     const exported = module['default'] ?? module['config'];
     if (exported === undefined)
       throw new Error('it has no default export and no export named config');
@@ -80,8 +84,8 @@ async function loaded(
 function describeIssue(
   issue: z.core.$ZodIssue | undefined,
   text: string,
-): { readonly place: string; readonly why: string } {
-  if (issue === undefined) return { place: '', why: 'it does not match the schema' };
+): { readonly location: string; readonly why: string } {
+  if (issue === undefined) return { location: '', why: 'it does not match the schema' };
   const unknown = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
   // The last member of each union is the object form, whose error is the most specific.
   const inner = issue.code === 'invalid_union' ? issue.errors.at(-1)?.[0] : undefined;
@@ -89,26 +93,26 @@ function describeIssue(
     return describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, text);
   }
   const at = unknown === undefined ? issue.path : [...issue.path, unknown];
-  const line = lineOf(text, at);
+  const line = findPropertyLine(text, at);
   const where = at.map(String).join('.');
-  const place = line === undefined ? '' : `, line ${line}`;
-  if (unknown === undefined) return { place, why: `${where}: ${issue.message}` };
-  const meant = nearestName(unknown, NAMES);
+  const location = line === undefined ? '' : `, line ${line}`;
+  if (unknown === undefined) return { location, why: `${where}: ${issue.message}` };
+  const meant = findNearestName(unknown, PROPERTY_NAMES);
   const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
-  return { place, why: `unknown property ${where}${hint}` };
+  return { location, why: `unknown property ${where}${hint}` };
 }
 
 /** Suggests the known name within edit distance 2 of a typo, or 1 for a short name. */
-function nearestName(name: string, known: readonly string[]): string | undefined {
+function findNearestName(name: string, known: readonly string[]): string | undefined {
   const most = name.length > 4 ? 2 : 1;
   const [nearest] = known
-    .map((word) => ({ word, distance: distance(name.toLowerCase(), word.toLowerCase()) }))
+    .map((word) => ({ word, distance: editDistance(name.toLowerCase(), word.toLowerCase()) }))
     .filter((one) => one.distance <= most)
     .toSorted((a, b) => a.distance - b.distance);
   return nearest?.word;
 }
 
-function distance(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (const [i, letter] of a.split('').entries()) {
     const next = [i + 1];
@@ -128,7 +132,7 @@ function distance(a: string, b: string): number {
  * @returns the line, from 1; undefined if the text lacks the names, for example because they are
  *   computed
  */
-function lineOf(text: string, at: readonly PropertyKey[]): number | undefined {
+function findPropertyLine(text: string, at: readonly PropertyKey[]): number | undefined {
   let from = 0;
   let found: number | undefined;
   for (const name of at) {

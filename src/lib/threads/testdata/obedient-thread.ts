@@ -2,9 +2,9 @@
 import { assertNever } from '../../assert.ts';
 import { UserError } from '../../user-error.ts';
 import { Host } from '../host.ts';
-import type { Conversation } from '../thread.ts';
+import type { ThreadProtocol } from '../thread.ts';
 
-export interface ObedientThread extends Conversation {
+export interface ObedientThread extends ThreadProtocol {
   /** A counter that the thread increments while it loops. */
   readonly data: Int32Array;
   readonly question: 'add' | 'throw' | 'refuse' | 'exit' | 'crash' | 'loop' | 'eat' | 'wait';

@@ -25,7 +25,7 @@ export function command(id: number): Input {
 }
 
 /** Returns acknowledgements of index `match` and of the latest round from the named followers. */
-export function answersOf(
+export function acknowledgementsFrom(
   one: { readonly ready: Ready },
   match: number,
   ...names: string[]

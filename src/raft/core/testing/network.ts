@@ -45,7 +45,7 @@ export interface TestNode {
   isUp: boolean;
 }
 
-export interface Flight {
+export interface InFlightMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message;
@@ -60,7 +60,7 @@ export class TestNetwork {
   nowNs = 0;
   readonly nodes: ReadonlyMap<NodeId, TestNode>;
   /** Messages in flight, oldest first. */
-  flights: Flight[] = [];
+  inFlight: InFlightMessage[] = [];
   readonly #rules: Rules;
   readonly #electionTimeout: typeof ELECTION_NS;
   readonly #pipeline: Pipeline;
@@ -187,16 +187,16 @@ export class TestNetwork {
     this.step(name);
   }
 
-  deliver(flight: Flight): void {
-    this.flights = this.flights.filter((other) => other !== flight);
+  deliver(flight: InFlightMessage): void {
+    this.inFlight = this.inFlight.filter((other) => other !== flight);
     const node = this.nodes.get(flight.to);
     if (node?.isUp !== true) return;
     this.step(flight.to, { type: 'message', from: flight.from, message: flight.message });
   }
 
   /** Delivers the in-flight messages that `chosen` selects and leaves the others in flight. */
-  deliverAll(chosen: (flight: Flight) => boolean = () => true): void {
-    for (const flight of this.flights.filter(chosen)) this.deliver(flight);
+  deliverAll(chosen: (flight: InFlightMessage) => boolean = () => true): void {
+    for (const flight of this.inFlight.filter(chosen)) this.deliver(flight);
   }
 
   advance(ns: number): void {
@@ -205,19 +205,19 @@ export class TestNetwork {
   }
 
   /** Delivers and syncs until nothing is in flight. Messages that `isOpen` rejects are dropped. */
-  settle(isOpen: (flight: Flight) => boolean = () => true): void {
+  settle(isOpen: (flight: InFlightMessage) => boolean = () => true): void {
     for (let round = 0; round < 10_000; round++) {
       for (const node of this.nodes.values()) if (node.writes.length > 0) this.sync(node.id);
-      const flight = this.flights[0];
+      const flight = this.inFlight[0];
       if (flight === undefined) return;
       if (isOpen(flight)) this.deliver(flight);
-      else this.flights.shift();
+      else this.inFlight.shift();
     }
     throw new Error('the network did not become idle');
   }
 
   /** Advances time in small steps, delivering all messages in between, until `isDone` holds. */
-  runUntil(isDone: () => boolean, isOpen?: (flight: Flight) => boolean): void {
+  runUntil(isDone: () => boolean, isOpen?: (flight: InFlightMessage) => boolean): void {
     for (let round = 0; round < 1000; round++) {
       this.settle(isOpen);
       if (isDone()) return;
@@ -254,7 +254,7 @@ export class TestNetwork {
   }
 
   #send(node: TestNode, envelopes: readonly Envelope[]): void {
-    for (const { to, message } of envelopes) this.flights.push({ from: node.id, to, message });
+    for (const { to, message } of envelopes) this.inFlight.push({ from: node.id, to, message });
   }
 }
 

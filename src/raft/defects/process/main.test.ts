@@ -11,8 +11,8 @@ import { DEFECTS } from '../index.ts';
 // The timeout is generous so that a busy machine does not fail the test.
 vi.setConfig({ testTimeout: 120_000 });
 
-const PUBLISHED = new URL('../../node/main.ts', import.meta.url);
-const PLANTED = fileURLToPath(new URL('main.ts', import.meta.url));
+const PRODUCTION_MAIN = new URL('../../node/main.ts', import.meta.url);
+const PLANTED_BUG_MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const NAME = 'vote-twice';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-published-'));
@@ -23,7 +23,7 @@ let node: readonly string[] = [];
 
 beforeAll(async () => {
   writeFileSync(settings, `{"raft.defect": "${NAME}"}`);
-  text = await bundle(PUBLISHED);
+  text = await bundle(PRODUCTION_MAIN);
   writeFileSync(oneFile, text);
   const ports = [`--client-port=${await freePort()}`, `--peer-port=${await freePort()}`];
   node = ['--id=n1', `--data-dir=${path.join(directory, 'data')}`, '--stop-with-stdin', ...ports];
@@ -31,9 +31,9 @@ beforeAll(async () => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Runs the program with an empty stdin, so a node that starts stops again at once. */
-function run(program: string, words: readonly string[], variables: NodeJS.ProcessEnv = {}) {
+function run(program: string, args: readonly string[], variables: NodeJS.ProcessEnv = {}) {
   const env = { ...process.env, ...variables };
-  const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...words], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     env,
     encoding: 'utf8',
     input: '',
@@ -42,15 +42,15 @@ function run(program: string, words: readonly string[], variables: NodeJS.Proces
 }
 
 test('a node started with a planted bug announces the bug on its first output line', () => {
-  const { status, said } = run(PLANTED, [NAME, ...node]);
-  expect(said).toMatch(/^\*\*\* PLANTED BUG vote-twice: .*\n.*serves clients/s);
+  const { status, said: output } = run(PLANTED_BUG_MAIN, [NAME, ...node]);
+  expect(output).toMatch(/^\*\*\* PLANTED BUG vote-twice: .*\n.*serves clients/s);
   expect(status).toBe(0);
 });
 
 test('the planted-bug entry point exits with a usage error for a missing or unknown bug name', () => {
-  for (const words of [node, ['vote-thrice', ...node]]) {
-    const { status, said } = run(PLANTED, words);
-    expect(said).toMatch(/unknown planted bug .*vote-twice/);
+  for (const args of [node, ['vote-thrice', ...node]]) {
+    const { status, said: output } = run(PLANTED_BUG_MAIN, args);
+    expect(output).toMatch(/unknown planted bug .*vote-twice/);
     expect(status).toBe(64);
   }
 });
@@ -60,7 +60,7 @@ const FORMS = ['run from source', 'bundled for container images'] as const;
 test.each(FORMS)(
   'no flag, setting or variable enables a planted bug in the production node %s',
   (form) => {
-    const program = form === FORMS[0] ? fileURLToPath(PUBLISHED) : oneFile;
+    const program = form === FORMS[0] ? fileURLToPath(PRODUCTION_MAIN) : oneFile;
     const refused: readonly (readonly [
       words: readonly string[],
       variables: NodeJS.ProcessEnv,
@@ -72,14 +72,14 @@ test.each(FORMS)(
       [[...node, `--config=${settings}`], {}, /raft\.defect/],
       [node, { GONG_RAFT_DEFECT: NAME }, /GONG_RAFT_DEFECT/],
     ];
-    for (const [words, variables, why] of refused) {
-      const { status, said } = run(program, words, variables);
-      expect(said).toMatch(why);
+    for (const [args, variables, why] of refused) {
+      const { status, said: output } = run(program, args, variables);
+      expect(output).toMatch(why);
       expect(status).toBe(64);
     }
-    const { status, said } = run(program, node, { GONG_DEFECT: NAME, DEFECT: NAME });
-    expect(said).toMatch(/serves clients/s);
-    expect(said).not.toMatch(/planted/i);
+    const { status, said: output } = run(program, node, { GONG_DEFECT: NAME, DEFECT: NAME });
+    expect(output).toMatch(/serves clients/s);
+    expect(output).not.toMatch(/planted/i);
     expect(status).toBe(0);
   },
 );

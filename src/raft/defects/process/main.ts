@@ -8,7 +8,7 @@ process.on('uncaughtException', (error) => {
 });
 
 const { NODE_EXIT, PRODUCTION, startNode } = await import('../../node/start.ts');
-const { rulesOf } = await import('../defect.ts');
+const { rulesWithDefect } = await import('../defect.ts');
 const { DEFECTS } = await import('../index.ts');
 const { openVolatileDirectory } = await import('./volatile-disk.ts');
 
@@ -25,7 +25,7 @@ const SYNC_MS = 10;
 process.stdout.write(`*** PLANTED BUG ${name}: ${defect.clientSees} ***\n`);
 
 await startNode(argv, {
-  ...rulesOf(defect),
+  ...rulesWithDefect(defect),
   openDisk: (directory) => {
     // A killed process loses nothing on a real disk, so a missing fsync would go unnoticed.
     const volatile = openVolatileDirectory(directory);

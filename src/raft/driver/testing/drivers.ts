@@ -6,7 +6,7 @@ import { PAPER_RULES, type Rules } from '../../core/rules.ts';
 import { nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
 import type { DriverObserver, Scheduler } from '../ports.ts';
-import type { Answer, Request } from '../requests.ts';
+import type { StoreResponse, Request } from '../requests.ts';
 import type { SnapshotSettings } from '../snapshots.ts';
 import type { FsyncMode } from '../wal.ts';
 import { MemoryDisk } from './memory-disk.ts';
@@ -53,7 +53,7 @@ export class TestDrivers {
   readonly ids: readonly NodeId[];
   readonly #fsync: FsyncMode;
   readonly #options: TestDriversOptions;
-  #lives = 0;
+  #incarnations = 0;
   #tasks: (() => void)[] = [];
   readonly #timers = new Map<NodeId, Timer>();
   readonly #events = new Set<Timer>();
@@ -91,7 +91,7 @@ export class TestDrivers {
       requestTimeoutNs: this.#options.requestTimeoutNs ?? 1000 * MS,
       changeTimeoutNs: 20_000 * MS,
       rules: this.#options.rules ?? PAPER_RULES,
-      random: makeRandom(`${id}/${this.#lives++}`),
+      random: makeRandom(`${id}/${this.#incarnations++}`),
       disk: defined(this.disks.get(id), 'every node must have a disk'),
       network: { send: (to, bytes) => this.#send(id, to, bytes) },
       scheduler: this.#scheduler(id),
@@ -138,12 +138,12 @@ export class TestDrivers {
   }
 
   /** Submits a request and returns its response, or undefined after `limitNs` of simulated time. */
-  async ask(
+  async request(
     id: NodeId,
     request: Request,
     limitNs: number = 5000 * MS,
-  ): Promise<Answer | undefined> {
-    const answers: Answer[] = [];
+  ): Promise<StoreResponse | undefined> {
+    const answers: StoreResponse[] = [];
     this.driver(id).submit(request, (answer) => answers.push(answer));
     const until = this.nowNs + limitNs;
     await this.runUntil(() => answers.length > 0 || this.nowNs > until);
@@ -173,7 +173,7 @@ export class TestDrivers {
     this.#events.add({ atNs: this.nowNs + ns, run });
   }
 
-  async pass(ns: number): Promise<void> {
+  async advance(ns: number): Promise<void> {
     let isOver = false;
     this.after(ns, () => {
       isOver = true;

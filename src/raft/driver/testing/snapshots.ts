@@ -32,15 +32,15 @@ export function snapshotOf(last: LogPosition, value = 'v', timeMs = 0): Uint8Arr
   using frozen = machineWith(value, timeMs).freeze();
   const writer = new SnapshotWriter();
   const configuration = SNAPSHOT_CONFIGURATION;
-  const pieces = [writer.head({ clusterId: 'c', last, configuration })];
+  const chunks = [writer.head({ clusterId: 'c', last, configuration })];
   for (let rows = frozen.next(1000); rows !== undefined; rows = frozen.next(1000)) {
-    pieces.push(writer.state(rows), rows);
+    chunks.push(writer.state(rows), rows);
   }
-  return Uint8Array.from(Buffer.concat([...pieces, writer.end()]));
+  return Uint8Array.from(Buffer.concat([...chunks, writer.end()]));
 }
 
 /** Returns a complete snapshot in one message, by default from the leader of its last term. */
-export function wholeSnapshot(
+export function singleChunkSnapshot(
   last: LogPosition,
   value?: string,
   { timeMs = 0, at = last.term }: { readonly timeMs?: number; readonly at?: number } = {},

@@ -29,16 +29,16 @@ export interface RoutedRequest {
 }
 
 /** Builds a driver request from a JSON body, or throws a BadRequest. */
-export type FromBody = (body: object) => Request;
+export type RequestFromBody = (body: object) => Request;
 
 /** Returns the driver request, or a function that builds it from the body. Throws a BadRequest. */
-export type Route = (call: RoutedRequest) => Request | FromBody;
+export type Route = (call: RoutedRequest) => Request | RequestFromBody;
 
-export function consistencyOf({ query, options }: RoutedRequest): Consistency {
+export function parseConsistency({ query, options }: RoutedRequest): Consistency {
   if (query === '') return options.readMode;
-  const asked = new URLSearchParams(query).get('consistency');
-  if (asked === null) return options.readMode;
-  const found = CONSISTENCIES.find((consistency) => consistency === asked);
+  const requested = new URLSearchParams(query).get('consistency');
+  if (requested === null) return options.readMode;
+  const found = CONSISTENCIES.find((consistency) => consistency === requested);
   if (found === undefined) {
     throw new BadRequest(400, `consistency must be one of ${CONSISTENCIES.join(', ')}`);
   }
@@ -46,7 +46,7 @@ export function consistencyOf({ query, options }: RoutedRequest): Consistency {
 }
 
 /** Wraps a command in a request, with the session from the `gong-session` header if present. */
-export function commandOf({ request }: RoutedRequest, command: Command): Request {
+export function toCommandRequest({ request }: RoutedRequest, command: Command): Request {
   const header = request.headers['gong-session'];
   return header === undefined
     ? { type: 'command', command }

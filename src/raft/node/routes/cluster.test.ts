@@ -2,34 +2,34 @@ import { Readable } from 'node:stream';
 import type http from 'node:http';
 import { expect, test } from 'vitest';
 import { nodeId } from '../../core/types.ts';
-import type { ChangeAnswer, MembershipChange } from '../../driver/membership.ts';
+import type { ChangeResponse, MembershipChange } from '../../driver/membership.ts';
 import { TestDrivers } from '../../driver/testing/drivers.ts';
-import { JsonBodies } from '../json-body.ts';
-import { answerOfCluster, type ClusterControl } from './cluster.ts';
+import { JsonBodyReader } from '../json-body.ts';
+import { serveClusterMembers, type ClusterControl } from './cluster.ts';
 
 const drivers = new TestDrivers(1);
 await drivers.startAll();
 const status = drivers.driver(nodeId('n1')).status();
 
 /** Returns a fake driver that records membership changes and gives each the same response. */
-function controlOf(answer: ChangeAnswer) {
-  const asked: MembershipChange[] = [];
+function fakeControl(answer: ChangeResponse) {
+  const changes: MembershipChange[] = [];
   const control: ClusterControl = {
     status: () => status,
     changeMembers(change, done) {
-      asked.push(change);
+      changes.push(change);
       done(answer);
     },
   };
-  return { control, asked };
+  return { control, asked: changes };
 }
 
-const OK = controlOf({ type: 'ok', index: 7 });
+const OK = fakeControl({ type: 'ok', index: 7 });
 
 function call(method: string, text: string, control: ClusterControl, rest = 'members') {
   const request = Readable.from([Buffer.from(text)]) as http.IncomingMessage;
   request.headers = {};
-  return answerOfCluster({ control, bodies: new JsonBodies(4096), request, method, rest });
+  return serveClusterMembers({ control, bodies: new JsonBodyReader(4096), request, method, rest });
 }
 
 test('GET /cluster/members returns the configuration, its log index and the leader', async () => {
@@ -64,7 +64,7 @@ test.each([
 ] as const)(
   'a membership change with the outcome %s gets a 503 with definite=%s',
   async (type, definite) => {
-    const { control } = controlOf({ type, error: 'so it is' });
+    const { control } = fakeControl({ type, error: 'so it is' });
     expect(await call('POST', '{"voters":["n1"]}', control)).toEqual({
       status: 503,
       body: { error: 'so it is', definite },
@@ -90,9 +90,9 @@ test.each([
   ['{"voters":["n1"],"addresses":{"n1":"a b:1"}}', /must be HOST:PORT/],
   ['{"voters":["n1"],"addresses":{"n1":7}}', /must be HOST:PORT/],
 ])('the membership request %s is rejected before it reaches the driver', async (text, why) => {
-  const { control, asked } = controlOf({ type: 'ok', index: 1 });
+  const { control, asked: changes } = fakeControl({ type: 'ok', index: 1 });
   await expect(call('POST', text, control)).rejects.toThrow(why);
-  expect(asked).toEqual([]);
+  expect(changes).toEqual([]);
 });
 
 test('an unknown cluster path gets a 404 and an unsupported method a 405', async () => {

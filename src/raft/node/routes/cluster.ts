@@ -1,10 +1,10 @@
 import type http from 'node:http';
 import { type NodeId, nodeId } from '../../core/types.ts';
 import type { Driver } from '../../driver/driver.ts';
-import type { ChangeAnswer, MembershipChange } from '../../driver/membership.ts';
-import { BadRequest, notForThisPath } from '../bad-request.ts';
-import { fieldOf } from '../fields.ts';
-import type { JsonBodies } from '../json-body.ts';
+import type { ChangeResponse, MembershipChange } from '../../driver/membership.ts';
+import { BadRequest, methodNotAllowed } from '../bad-request.ts';
+import { getField } from '../fields.ts';
+import type { JsonBodyReader } from '../json-body.ts';
 import { parseAddress } from '../peer-address.ts';
 
 /** The driver methods that `/cluster/members` uses. */
@@ -16,7 +16,7 @@ const NAME_BYTES_MAX = 128;
 
 interface ClusterCall {
   readonly control: ClusterControl;
-  readonly bodies: JsonBodies;
+  readonly bodies: JsonBodyReader;
   readonly request: http.IncomingMessage;
   readonly method: string;
   /** The path after `/cluster/`. */
@@ -35,16 +35,16 @@ export interface ClusterReply {
  *
  * @throws BadRequest
  */
-export async function answerOfCluster(call: ClusterCall): Promise<ClusterReply> {
+export async function serveClusterMembers(call: ClusterCall): Promise<ClusterReply> {
   const { control, method, rest } = call;
   if (rest !== 'members') throw new BadRequest(404, 'unknown path; expected /cluster/members');
   if (method === 'GET') return { status: 200, body: membersOf(control) };
-  if (method !== 'POST') throw notForThisPath(method, ['GET', 'POST']);
+  if (method !== 'POST') throw methodNotAllowed(method, ['GET', 'POST']);
   const body = await new Promise<object>((resolve, reject) =>
     call.bodies.read(call.request, resolve, reject),
   );
   const change = parseChange(body);
-  const { promise, resolve } = Promise.withResolvers<ChangeAnswer>();
+  const { promise, resolve } = Promise.withResolvers<ChangeResponse>();
   control.changeMembers(change, resolve);
   const answer = await promise;
   if (answer.type === 'ok') {
@@ -59,7 +59,7 @@ function membersOf(control: ClusterControl): object {
 }
 
 function parseChange(body: object): MembershipChange {
-  const named = fieldOf(body, 'voters');
+  const named = getField(body, 'voters');
   if (!Array.isArray(named) || named.length === 0 || named.length > VOTERS_MAX) {
     throw new BadRequest(400, `voters must be a list of 1 to ${VOTERS_MAX} names`);
   }
@@ -67,7 +67,7 @@ function parseChange(body: object): MembershipChange {
   if (new Set(voters).size < voters.length) {
     throw new BadRequest(400, 'voters must not list a node twice');
   }
-  return { voters, addresses: parseAddresses(fieldOf(body, 'addresses'), voters) };
+  return { voters, addresses: parseAddresses(getField(body, 'addresses'), voters) };
 }
 
 function parseName(name: unknown): NodeId {

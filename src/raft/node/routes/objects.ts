@@ -1,16 +1,16 @@
 import type { Command } from '../../kv/commands.ts';
-import { BadRequest, type Method, notForThisPath } from '../bad-request.ts';
+import { BadRequest, type Method, methodNotAllowed } from '../bad-request.ts';
 import {
   type ApiLimits,
   checkKey,
-  fieldOf,
+  getField,
   parseInteger,
   parseKey,
-  parseText,
+  parseString,
   parseTtlMs,
 } from '../fields.ts';
-import type { ReadOf } from '../../kv/state-machine.ts';
-import { commandOf, consistencyOf, type Route } from './call.ts';
+import type { ReadTarget } from '../../kv/state-machine.ts';
+import { toCommandRequest, parseConsistency, type Route } from './call.ts';
 
 /** The POST actions under `/NAME/:key`. The empty name stands for that path itself. */
 type Changes = Readonly<Record<string, Change>>;
@@ -21,17 +21,17 @@ type Change = (key: string, limits: ApiLimits) => Command | ((body: object) => C
 /** `GET /set/:key`, `POST /set/:key` with `{"add":…}` or `{"remove":…}`. */
 export const setRoute: Route = objectRoute('set', {
   '': (key, limits) => (body) => {
-    const isRemoved = fieldOf(body, 'add') === undefined;
+    const isRemoved = getField(body, 'add') === undefined;
     return isRemoved
-      ? { type: 'set-remove', key, element: parseText(body, 'remove', limits) }
-      : { type: 'set-add', key, element: parseText(body, 'add', limits) };
+      ? { type: 'set-remove', key, element: parseString(body, 'remove', limits) }
+      : { type: 'set-add', key, element: parseString(body, 'add', limits) };
   },
 });
 
 /** `GET /queue/:key` for its length, `POST /queue/:key/enqueue` with `{"value":…}`, `…/dequeue`. */
 export const queueRoute: Route = objectRoute('queue', {
   enqueue: (key, limits) => (body) => {
-    return { type: 'enqueue', key, element: parseText(body, 'value', limits) };
+    return { type: 'enqueue', key, element: parseString(body, 'value', limits) };
   },
   dequeue: (key) => ({ type: 'dequeue', key }),
 });
@@ -44,7 +44,7 @@ const TOKENS = [0, Number.MAX_SAFE_INTEGER] as const;
  */
 export const lockRoute: Route = objectRoute('lock', {
   acquire: (key, limits) => (body) => {
-    const owner = fieldOf(body, 'owner') === undefined ? '' : parseText(body, 'owner', limits);
+    const owner = getField(body, 'owner') === undefined ? '' : parseString(body, 'owner', limits);
     checkKey(owner, 'owner', limits);
     return { type: 'acquire', key, owner, ttlMs: parseTtlMs(body) };
   },
@@ -57,7 +57,7 @@ export const lockRoute: Route = objectRoute('lock', {
   },
 });
 
-function objectRoute(of: ReadOf, changes: Changes): Route {
+function objectRoute(of: ReadTarget, changes: Changes): Route {
   return (call) => {
     const { rest, options, method } = call;
     const slash = rest.indexOf('/');
@@ -71,15 +71,15 @@ function objectRoute(of: ReadOf, changes: Changes): Route {
     }
     const key = parseKey(encoded, options.limits);
     if (method === 'GET' && name === '') {
-      return { type: 'read', of, key, consistency: consistencyOf(call) };
+      return { type: 'read', of, key, consistency: parseConsistency(call) };
     }
     if (method !== 'POST' || change === undefined) {
       const posted: readonly Method[] = change === undefined ? [] : ['POST'];
-      throw notForThisPath(method, name === '' ? ['GET', ...posted] : posted);
+      throw methodNotAllowed(method, name === '' ? ['GET', ...posted] : posted);
     }
     const made = change(key, options.limits);
     return typeof made === 'function'
-      ? (body) => commandOf(call, made(body))
-      : commandOf(call, made);
+      ? (body) => toCommandRequest(call, made(body))
+      : toCommandRequest(call, made);
   };
 }

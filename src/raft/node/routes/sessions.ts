@@ -1,5 +1,5 @@
 import type { Command } from '../../kv/commands.ts';
-import { BadRequest, notForThisPath } from '../bad-request.ts';
+import { BadRequest, methodNotAllowed } from '../bad-request.ts';
 import type { RoutedRequest, Route } from './call.ts';
 
 /**
@@ -12,7 +12,7 @@ export const sessionRoute: Route = (call) => ({ type: 'command', command: parseC
 function parseCommand(call: RoutedRequest): Command {
   const { rest, method, options } = call;
   if (rest === '') {
-    if (method !== 'POST') throw notForThisPath(method, ['POST']);
+    if (method !== 'POST') throw methodNotAllowed(method, ['POST']);
     return { type: 'open-session', expiryMs: options.sessionExpiryMs };
   }
   const id = /^\d{1,16}$/.test(rest) ? Number(rest) : NaN;
@@ -20,5 +20,5 @@ function parseCommand(call: RoutedRequest): Command {
     throw new BadRequest(404, 'unknown path; expected /sessions or /sessions/:id');
   if (method === 'POST') return { type: 'keep-session', id };
   if (method === 'DELETE') return { type: 'close-session', id };
-  throw notForThisPath(method, ['POST', 'DELETE']);
+  throw methodNotAllowed(method, ['POST', 'DELETE']);
 }

@@ -1,15 +1,15 @@
 import { TXN_LENGTH_MAX } from '../../kv/limits.ts';
 import type { Compare, Operation } from '../../kv/transaction.ts';
-import { BadRequest, notForThisPath } from '../bad-request.ts';
+import { BadRequest, methodNotAllowed } from '../bad-request.ts';
 import {
   type ApiLimits,
-  fieldOf,
+  getField,
   parseInteger,
   parseKeyField,
-  parseText,
+  parseString,
   parseValue,
 } from '../fields.ts';
-import { commandOf, type Route } from './call.ts';
+import { toCommandRequest, type Route } from './call.ts';
 
 const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
 
@@ -19,20 +19,20 @@ const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
  */
 export const transactionRoute: Route = (call) => {
   if (call.rest !== '') throw new BadRequest(404, 'unknown path; expected /txn');
-  if (call.method !== 'POST') throw notForThisPath(call.method, ['POST']);
+  if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);
   const { limits } = call.options;
   return (body) =>
-    commandOf(call, {
+    toCommandRequest(call, {
       type: 'txn',
-      compares: listOf(body, 'compares').map((each) => parseCompare(each, limits)),
-      success: listOf(body, 'success').map((each) => parseOperation(each, limits)),
-      failure: listOf(body, 'failure').map((each) => parseOperation(each, limits)),
+      compares: parseObjectList(body, 'compares').map((each) => parseCompare(each, limits)),
+      success: parseObjectList(body, 'success').map((each) => parseOperation(each, limits)),
+      failure: parseObjectList(body, 'failure').map((each) => parseOperation(each, limits)),
     });
 };
 
 /** Returns a field that is a list of objects, or an empty list if it is absent. */
-function listOf(body: object, name: string): readonly object[] {
-  const list = fieldOf(body, name);
+function parseObjectList(body: object, name: string): readonly object[] {
+  const list = getField(body, name);
   if (list === undefined) return [];
   if (!Array.isArray(list)) throw new BadRequest(400, `${name} must be a list`);
   if (list.length > TXN_LENGTH_MAX) {
@@ -45,13 +45,13 @@ function listOf(body: object, name: string): readonly object[] {
 }
 
 function parseCompare(each: object, limits: ApiLimits): Compare {
-  const is = fieldOf(each, 'is');
+  const is = getField(each, 'is');
   if (is !== '=' && is !== '!=') throw new BadRequest(400, 'the field "is" must be = or !=');
   return { key: parseKeyField(each, 'key', limits), is, value: parseValue(each, 'value', limits) };
 }
 
 function parseOperation(each: object, limits: ApiLimits): Operation {
-  const type = fieldOf(each, 'type');
+  const type = getField(each, 'type');
   const key = parseKeyField(each, 'key', limits);
   switch (type) {
     case 'get':
@@ -59,7 +59,7 @@ function parseOperation(each: object, limits: ApiLimits): Operation {
       return { type, key };
     case 'put':
     case 'append':
-      return { type, key, value: parseText(each, 'value', limits) };
+      return { type, key, value: parseString(each, 'value', limits) };
     case 'incr':
       return { type, key, by: parseInteger(each, 'by', INTEGERS) };
     default:

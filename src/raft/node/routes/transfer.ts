@@ -1,6 +1,6 @@
 import { nodeId } from '../../core/types.ts';
-import { BadRequest, notForThisPath } from '../bad-request.ts';
-import { fieldOf } from '../fields.ts';
+import { BadRequest, methodNotAllowed } from '../bad-request.ts';
+import { getField } from '../fields.ts';
 import type { Route } from './call.ts';
 
 /**
@@ -10,9 +10,9 @@ import type { Route } from './call.ts';
 export const transferRoute: Route = (call) => {
   if (call.rest !== 'transfer')
     throw new BadRequest(404, 'unknown path; expected /cluster/transfer');
-  if (call.method !== 'POST') throw notForThisPath(call.method, ['POST']);
+  if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);
   return (body) => {
-    const to = fieldOf(body, 'to');
+    const to = getField(body, 'to');
     if (to === undefined) return { type: 'transfer', to };
     if (typeof to !== 'string' || to === '' || !to.isWellFormed()) {
       throw new BadRequest(400, 'the field "to" must be a node name');

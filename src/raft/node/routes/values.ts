@@ -1,7 +1,13 @@
 import type { Command } from '../../kv/commands.ts';
-import { BadRequest, notForThisPath } from '../bad-request.ts';
-import { fieldOf, parseInteger, parseKey, parseText, parseValue } from '../fields.ts';
-import { type RoutedRequest, commandOf, consistencyOf, type FromBody, type Route } from './call.ts';
+import { BadRequest, methodNotAllowed } from '../bad-request.ts';
+import { getField, parseInteger, parseKey, parseString, parseValue } from '../fields.ts';
+import {
+  type RoutedRequest,
+  toCommandRequest,
+  parseConsistency,
+  type RequestFromBody,
+  type Route,
+} from './call.ts';
 
 const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
 
@@ -9,31 +15,31 @@ const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
 export const valueRoute: Route = (call) => {
   const { rest, options, method } = call;
   const slash = rest.indexOf('/');
-  if (slash >= 0) return changeOf(call, rest.slice(0, slash), rest.slice(slash + 1));
-  if (rest === '') throw noKey();
+  if (slash >= 0) return routeUpdate(call, rest.slice(0, slash), rest.slice(slash + 1));
+  if (rest === '') throw unknownPathError();
   const key = parseKey(rest, options.limits);
   switch (method) {
     case 'GET':
-      return { type: 'read', key, consistency: consistencyOf(call) };
+      return { type: 'read', key, consistency: parseConsistency(call) };
     case 'PUT':
       return (body) => {
         const value = parseValue(body, 'value', options.limits);
         if (value === null)
           throw new BadRequest(400, 'value must be a string; DELETE removes a key');
-        return commandOf(call, { type: 'put', key, value });
+        return toCommandRequest(call, { type: 'put', key, value });
       };
     case 'DELETE':
-      return commandOf(call, { type: 'delete', key });
+      return toCommandRequest(call, { type: 'delete', key });
     default:
-      throw notForThisPath(method, ['GET', 'PUT', 'DELETE']);
+      throw methodNotAllowed(method, ['GET', 'PUT', 'DELETE']);
   }
 };
 
-function changeOf(call: RoutedRequest, encoded: string, change: string): FromBody {
-  if (encoded === '' || !['cas', 'incr', 'append'].includes(change)) throw noKey();
+function routeUpdate(call: RoutedRequest, encoded: string, change: string): RequestFromBody {
+  if (encoded === '' || !['cas', 'incr', 'append'].includes(change)) throw unknownPathError();
   const key = parseKey(encoded, call.options.limits);
-  if (call.method !== 'POST') throw notForThisPath(call.method, ['POST']);
-  return (body) => commandOf(call, parseChange(call, key, change, body));
+  if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);
+  return (body) => toCommandRequest(call, parseChange(call, key, change, body));
 }
 
 function parseChange(
@@ -44,15 +50,16 @@ function parseChange(
 ): Command {
   const { limits } = options;
   if (change === 'incr') {
-    const by = fieldOf(body, 'by') === undefined ? 1 : parseInteger(body, 'by', INTEGERS);
+    const by = getField(body, 'by') === undefined ? 1 : parseInteger(body, 'by', INTEGERS);
     return { type: 'incr', key, by };
   }
-  if (change === 'append') return { type: 'append', key, value: parseText(body, 'value', limits) };
+  if (change === 'append')
+    return { type: 'append', key, value: parseString(body, 'value', limits) };
   const from = parseValue(body, 'from', limits);
   return { type: 'cas', key, from, to: parseValue(body, 'to', limits) };
 }
 
-function noKey(): BadRequest {
+function unknownPathError(): BadRequest {
   return new BadRequest(
     404,
     'unknown path; expected /kv/:key, /kv/:key/cas, /kv/:key/incr or /kv/:key/append',

@@ -16,7 +16,7 @@ let given = 0;
  * soon.
  */
 export async function freePort(): Promise<number> {
-  const first = await (range ??= ownRange());
+  const first = await (range ??= claimRange());
   for (;;) {
     const port = first + 1 + (given++ % (RANGE - 1));
     if (isBlockedByFetch(port)) continue;
@@ -29,7 +29,7 @@ export async function freePort(): Promise<number> {
 }
 
 /** Claims a range by listening on its first port for the lifetime of the process. */
-async function ownRange(): Promise<number> {
+async function claimRange(): Promise<number> {
   for (let at = process.pid; ; at++) {
     const first = LOWEST + (at % RANGES) * RANGE;
     const server = await listen(first);

@@ -2,7 +2,7 @@ import type { ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
 
 /** A failing scenario and its result. */
-export interface Failing {
+export interface FailingRun {
   readonly scenario: Scenario;
   readonly result: ScenarioResult;
 }
@@ -24,4 +24,4 @@ export interface Candidate {
  * A shrinking strategy. It yields candidates and learns whether each was accepted, in which case
  * `best` returns it. A pass terminates because every accepted candidate leaves less to propose.
  */
-export type Pass = (best: () => Failing) => Generator<Candidate, void, boolean>;
+export type ShrinkPass = (best: () => FailingRun) => Generator<Candidate, void, boolean>;

@@ -1,86 +1,89 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault, ScheduledOperation } from '../scenario.ts';
-import type { Candidate, Failing, Pass } from './candidate.ts';
+import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
 import { fewerNodes, fewerSpares } from './nodes.ts';
-import { plainProfile } from './profile.ts';
-import { cutTime, edges, rounded } from './time.ts';
+import { simplifyProfile } from './profile.ts';
+import { cutTime, scheduleBoundaries, roundSchedule } from './time.ts';
 import { nameVictims } from './victims.ts';
 
 /** The passes that remove the most come first, which makes later runs cheap. */
-export const PASSES: readonly Pass[] = [
+export const PASSES: readonly ShrinkPass[] = [
   stopAtViolation,
-  onlyTheEnd,
+  keepSuffix,
   fewerFaults,
   cutHalves,
-  nameOperations,
+  scriptOperations,
   fewerOperations,
   fewerNodesPass,
   cutGaps,
   shorterFaults,
   fewerClients,
-  plainProfile,
-  plainLoad,
+  simplifyProfile,
+  simplifyLoad,
   nameVictims,
 ];
 
 /** The cosmetic passes, which run once at the end because further shrinking would undo them. */
-export const LAST_PASSES: readonly Pass[] = [roundTimes];
+export const LAST_PASSES: readonly ShrinkPass[] = [roundTimes];
 
 /** Removes everything that is scheduled after the violation. */
-function* stopAtViolation(best: () => Failing): Generator<Candidate, void, boolean> {
+function* stopAtViolation(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   const { violation, verdict, clientsBeganNs } = result;
   if (violation === undefined || verdict !== undefined) {
-    yield* shorter(best);
+    yield* shortenRun(best);
     return;
   }
   const durationNs = Math.max(MILLISECOND, Math.ceil(violation.atNs - clientsBeganNs));
   if (durationNs >= scenario.durationNs) return;
   yield {
     what: 'ending at the violation',
-    scenario: until(scenario, durationNs),
+    scenario: truncateScenario(scenario, durationNs),
     isSimpler: true,
   };
 }
 
 /** The budget for the seeds of one suffix, in units of a full run. */
-const END_RUNS = 12;
+const SUFFIX_RUNS = 12;
 /** The fixed overhead of every run: the first election and the time after the last heal. */
-const BESIDE_MS = 1500;
-const END_SEEDS_MAX = 300;
+const OVERHEAD_MS = 1500;
+const SUFFIX_SEEDS_MAX = 300;
 
 /**
  * Keeps only a suffix of the schedule, since early events rarely matter. The suffix is effectively
  * a new run, so many seeds are tried.
  */
-function* onlyTheEnd(best: () => Failing): Generator<Candidate, void, boolean> {
+function* keepSuffix(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (const ms of [250, 500, 1000, 2000, 4000, 8000, 16_000]) {
     const { scenario, result } = best();
     if (result.violation === undefined) return;
     const endNs = Math.min(scenario.durationNs, result.violation.atNs - result.clientsBeganNs);
     const fromNs = Math.max(0, endNs - ms * MILLISECOND);
     if (fromNs < scenario.durationNs / 4) return;
-    const wholeMs = BESIDE_MS + scenario.durationNs / MILLISECOND;
+    const wholeMs = OVERHEAD_MS + scenario.durationNs / MILLISECOND;
     const isTaken = yield {
       what: `only the last ${ms} ms`,
       scenario: cutTime(scenario, { fromNs: 0, toNs: fromNs }),
-      seeds: Math.min(END_SEEDS_MAX, Math.ceil((END_RUNS * wholeMs) / (BESIDE_MS + ms))),
+      seeds: Math.min(SUFFIX_SEEDS_MAX, Math.ceil((SUFFIX_RUNS * wholeMs) / (OVERHEAD_MS + ms))),
     };
     if (isTaken) return;
   }
 }
 
 /** Shortens a run whose violation is found only by the history check at the end. */
-function* shorter(best: () => Failing): Generator<Candidate, void, boolean> {
+function* shortenRun(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (const share of [1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4, 7 / 8, 15 / 16]) {
     const { scenario } = best();
     const durationNs = Math.ceil(scenario.durationNs * share);
-    const isTaken = yield { what: `${share} of the time`, scenario: until(scenario, durationNs) };
+    const isTaken = yield {
+      what: `${share} of the time`,
+      scenario: truncateScenario(scenario, durationNs),
+    };
     if (isTaken) return;
   }
 }
 
-function until(scenario: Scenario, durationNs: number): Scenario {
+function truncateScenario(scenario: Scenario, durationNs: number): Scenario {
   const { load, faults } = scenario;
   const begins = ({ atNs }: { readonly atNs: number }): boolean => atNs < durationNs;
   return {
@@ -97,15 +100,15 @@ function until(scenario: Scenario, durationNs: number): Scenario {
   };
 }
 
-function* fewerFaults(best: () => Failing): Generator<Candidate, void, boolean> {
-  yield* thinned<ScheduledFault>('faults', {
+function* fewerFaults(best: () => FailingRun): Generator<Candidate, void, boolean> {
+  yield* removeItems<ScheduledFault>('faults', {
     list: () => best().scenario.faults,
     having: (faults) => ({ ...best().scenario, faults }),
   });
 }
 
 /** Replaces the workload with its recorded operations, so that single ones can be removed. */
-function* nameOperations(best: () => Failing): Generator<Candidate, void, boolean> {
+function* scriptOperations(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   if (scenario.load.operations !== undefined) return;
   const operations = result.history.flatMap(
@@ -126,8 +129,8 @@ function* nameOperations(best: () => Failing): Generator<Candidate, void, boolea
   };
 }
 
-function* fewerOperations(best: () => Failing): Generator<Candidate, void, boolean> {
-  yield* thinned<ScheduledOperation>('operations', {
+function* fewerOperations(best: () => FailingRun): Generator<Candidate, void, boolean> {
+  yield* removeItems<ScheduledOperation>('operations', {
     list: () => best().scenario.load.operations ?? [],
     having: (operations) => ({
       ...best().scenario,
@@ -140,7 +143,7 @@ function* fewerOperations(best: () => Failing): Generator<Candidate, void, boole
  * Removes list items by the complement step of ddmin (Zeller & Hildebrandt 2002): all items, then
  * halves, down to single items.
  */
-function* thinned<T>(
+function* removeItems<T>(
   what: string,
   of: { readonly list: () => readonly T[]; readonly having: (list: readonly T[]) => Scenario },
 ): Generator<Candidate, void, boolean> {
@@ -163,7 +166,7 @@ function* thinned<T>(
 }
 
 /** Removes equal time intervals from the schedule, from halves down to 1/32. */
-function* cutHalves(best: () => Failing): Generator<Candidate, void, boolean> {
+function* cutHalves(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (let parts = 2; parts <= 32; parts *= 2) {
     const lengthNs = Math.ceil(best().scenario.durationNs / parts);
     if (lengthNs < 10 * MILLISECOND) return;
@@ -185,11 +188,11 @@ function* cutHalves(best: () => Failing): Generator<Candidate, void, boolean> {
 const EDGES_MAX = 60;
 
 /** Removes all, most or half of each gap between two scheduled events. */
-function* cutGaps(best: () => Failing): Generator<Candidate, void, boolean> {
-  for (let at = edges(best().scenario).length - 1; at > 0; at--) {
+function* cutGaps(best: () => FailingRun): Generator<Candidate, void, boolean> {
+  for (let at = scheduleBoundaries(best().scenario).length - 1; at > 0; at--) {
     for (const kept of [0, 0.1, 0.5]) {
       const { scenario } = best();
-      const times = edges(scenario);
+      const times = scheduleBoundaries(scenario);
       if (times.length > EDGES_MAX) return;
       const [fromNs, toNs] = [times[at - 1], times[at]];
       if (fromNs === undefined || toNs === undefined || toNs - fromNs < MILLISECOND) break;
@@ -204,7 +207,7 @@ function* cutGaps(best: () => Failing): Generator<Candidate, void, boolean> {
   }
 }
 
-function* shorterFaults(best: () => Failing): Generator<Candidate, void, boolean> {
+function* shorterFaults(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (let at = best().scenario.faults.length - 1; at >= 0; at--) {
     for (const share of [0.1, 0.5, 0.8]) {
       const { scenario } = best();
@@ -218,7 +221,7 @@ function* shorterFaults(best: () => Failing): Generator<Candidate, void, boolean
 }
 
 /** Reduces the concurrency and rate of a load that could not be scripted. */
-function* fewerClients(best: () => Failing): Generator<Candidate, void, boolean> {
+function* fewerClients(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const { load } = best().scenario;
   if (load.operations !== undefined) return;
   for (const concurrency of [1, 2, Math.ceil(load.concurrency / 2)]) {
@@ -243,7 +246,7 @@ function* fewerClients(best: () => Failing): Generator<Candidate, void, boolean>
   }
 }
 
-function* fewerNodesPass(best: () => Failing): Generator<Candidate, void, boolean> {
+function* fewerNodesPass(best: () => FailingRun): Generator<Candidate, void, boolean> {
   while ((best().scenario.spares ?? 0) > 0) {
     const isTaken = yield { what: 'one spare node fewer', scenario: fewerSpares(best().scenario) };
     if (!isTaken) break;
@@ -261,7 +264,7 @@ function* fewerNodesPass(best: () => Failing): Generator<Candidate, void, boolea
 }
 
 /** Resets the load settings that scripted operations make irrelevant. */
-function* plainLoad(best: () => Failing): Generator<Candidate, void, boolean> {
+function* simplifyLoad(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const { scenario } = best();
   const { workload, operations } = scenario.load;
   if (operations === undefined) return;
@@ -272,14 +275,14 @@ function* plainLoad(best: () => Failing): Generator<Candidate, void, boolean> {
 }
 
 /** Rounds the scheduled times for readability. */
-function* roundTimes(best: () => Failing): Generator<Candidate, void, boolean> {
+function* roundTimes(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (const unitNs of [10 * MILLISECOND, MILLISECOND]) {
     const { scenario } = best();
     const isRound = (ns: number): boolean => ns % unitNs === 0;
-    if (edges(scenario).every(isRound)) return;
+    if (scheduleBoundaries(scenario).every(isRound)) return;
     const isTaken = yield {
       what: 'round times',
-      scenario: rounded(scenario, unitNs),
+      scenario: roundSchedule(scenario, unitNs),
       isSimpler: true,
     };
     if (isTaken) return;
@@ -288,7 +291,7 @@ function* roundTimes(best: () => Failing): Generator<Candidate, void, boolean> {
 
 /** Returns the fraction of a run that removing `cutNs` of its schedule saves. */
 function shareOf(cutNs: number, { durationNs }: Scenario): number {
-  return cutNs / (durationNs + BESIDE_MS * MILLISECOND);
+  return cutNs / (durationNs + OVERHEAD_MS * MILLISECOND);
 }
 
 function seconds(ns: number): string {

@@ -1,16 +1,16 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { RangeNs, SimProfile } from '../../profile.ts';
-import type { Candidate, Failing } from './candidate.ts';
+import type { Candidate, FailingRun } from './candidate.ts';
 
-const always = (ns: number): RangeNs => ({ minNs: ns, maxNs: ns });
+const constant = (ns: number): RangeNs => ({ minNs: ns, maxNs: ns });
 
 /** A baseline profile with constant latencies and ordinary settings. */
-const PLAIN: SimProfile = {
-  disk: { read: always(MILLISECOND), sync: always(2 * MILLISECOND) },
-  latency: always(2 * MILLISECOND),
-  clientLatency: always(MILLISECOND),
+const BASELINE: SimProfile = {
+  disk: { read: constant(MILLISECOND), sync: constant(2 * MILLISECOND) },
+  latency: constant(2 * MILLISECOND),
+  clientLatency: constant(MILLISECOND),
   turnNs: 20_000,
-  restartNs: always(100 * MILLISECOND),
+  restartNs: constant(100 * MILLISECOND),
   node: {
     electionTimeout: { minNs: 150 * MILLISECOND, maxNs: 300 * MILLISECOND },
     heartbeatIntervalNs: 50 * MILLISECOND,
@@ -23,7 +23,7 @@ const PLAIN: SimProfile = {
 };
 
 /** A disk slower than the network, which exposes messages that are sent before an fsync. */
-const SLOW_DISK: SimProfile['disk'] = { ...PLAIN.disk, sync: always(10 * MILLISECOND) };
+const SLOW_DISK: SimProfile['disk'] = { ...BASELINE.disk, sync: constant(10 * MILLISECOND) };
 
 /**
  * Keeps the real and the assumed clock drift bounds together. Simplifying only one could turn the
@@ -43,7 +43,7 @@ function isSame(one: object, other: object): boolean {
 }
 
 /** Proposes the baseline profile as a whole, then one part at a time. */
-export function* plainProfile(best: () => Failing): Generator<Candidate, void, boolean> {
+export function* simplifyProfile(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const propose = (plain: SimProfile): Candidate | undefined => {
     const { scenario } = best();
     const profile = withClocksOf(scenario.profile, plain);
@@ -52,16 +52,16 @@ export function* plainProfile(best: () => Failing): Generator<Candidate, void, b
   };
   const current = (): SimProfile => best().scenario.profile;
   const proposals = [
-    () => PLAIN,
+    () => BASELINE,
     // Skip this once the disk is the baseline one, or the two proposals would alternate forever.
-    () => (isSame(current().disk, PLAIN.disk) ? current() : { ...PLAIN, disk: SLOW_DISK }),
-    () => ({ ...PLAIN, node: current().node }),
-    () => ({ ...current(), node: PLAIN.node }),
-    () => ({ ...current(), disk: PLAIN.disk }),
-    () => ({ ...current(), latency: PLAIN.latency }),
-    () => ({ ...current(), clientLatency: PLAIN.clientLatency }),
-    () => ({ ...current(), turnNs: PLAIN.turnNs }),
-    () => ({ ...current(), restartNs: PLAIN.restartNs }),
+    () => (isSame(current().disk, BASELINE.disk) ? current() : { ...BASELINE, disk: SLOW_DISK }),
+    () => ({ ...BASELINE, node: current().node }),
+    () => ({ ...current(), node: BASELINE.node }),
+    () => ({ ...current(), disk: BASELINE.disk }),
+    () => ({ ...current(), latency: BASELINE.latency }),
+    () => ({ ...current(), clientLatency: BASELINE.clientLatency }),
+    () => ({ ...current(), turnNs: BASELINE.turnNs }),
+    () => ({ ...current(), restartNs: BASELINE.restartNs }),
   ];
   for (const proposal of proposals) {
     const candidate = propose(proposal());

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../../checker/index.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Violation } from '../../violation.ts';
-import { planted } from '../planted.ts';
+import { plantDefect } from '../planted.ts';
 import { runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario, ScheduledFault } from '../scenario.ts';
 import { fewerNodes, fewerSpares } from './nodes.ts';
@@ -38,7 +38,7 @@ const VIOLATION: Violation = {
 type Fails = (scenario: Scenario) => string | undefined;
 
 /** Returns a fake simulation with one operation per 100 ms and one event per millisecond. */
-function pretend(fails: Fails): NonNullable<ShrinkOptions['run']> {
+function fakeRun(fails: Fails): NonNullable<ShrinkOptions['run']> {
   return async (scenario, eventsMax): Promise<ScenarioResult> => {
     const invariant = fails(scenario);
     const events = Math.ceil(scenario.durationNs / MILLISECOND) + 10 * scenario.faults.length;
@@ -65,7 +65,7 @@ const holds = (scenario: Scenario, ...seeds: readonly number[]): boolean =>
   seeds.every((seed) => scenario.faults.some((one) => one.seed === String(seed)));
 
 test('shrinking keeps only the faults that the failure needs', async () => {
-  const run = pretend((one) => (holds(one, 13, 37, 61) ? 'election-safety' : undefined));
+  const run = fakeRun((one) => (holds(one, 13, 37, 61) ? 'election-safety' : undefined));
   const shrunk = await shrink(scenarioOf(64), VIOLATION, { run });
   expect(shrunk.scenario.faults.map(({ seed }) => seed)).toEqual(['13', '37', '61']);
   expect(shrunk.after).toMatchObject({ faults: 3, operations: 0, nodes: 1 });
@@ -74,20 +74,20 @@ test('shrinking keeps only the faults that the failure needs', async () => {
 });
 
 test('shrinking removes idle time and shortens faults', async () => {
-  const run = pretend((one) => (holds(one, 13, 61) ? 'election-safety' : undefined));
+  const run = fakeRun((one) => (holds(one, 13, 61) ? 'election-safety' : undefined));
   const { after } = await shrink(scenarioOf(64), VIOLATION, { run });
   expect(after.simulatedNs).toBeLessThan(100 * MILLISECOND);
 });
 
 test('shrinking rejects a candidate that violates a different invariant', async () => {
-  const run = pretend((one) => (one.faults.length < 10 ? 'log-matching' : 'election-safety'));
+  const run = fakeRun((one) => (one.faults.length < 10 ? 'log-matching' : 'election-safety'));
   const { scenario, result } = await shrink(scenarioOf(64), VIOLATION, { run });
   expect(scenario.faults).toHaveLength(10);
   expect(result.violation?.invariant).toBe('election-safety');
 });
 
 test('shrinking tries other seeds when a reduction no longer fails with the current one', async () => {
-  const run = pretend((one) =>
+  const run = fakeRun((one) =>
     one.faults.length > 30 || one.seed.endsWith('~2') ? 'election-safety' : undefined,
   );
   const { scenario } = await shrink(scenarioOf(64), VIOLATION, { run });
@@ -96,7 +96,7 @@ test('shrinking tries other seeds when a reduction no longer fails with the curr
 });
 
 test('shrinking stops at its budget or signal and returns the best scenario so far', async () => {
-  const run = pretend((one) => (holds(one, 13) ? 'election-safety' : undefined));
+  const run = fakeRun((one) => (holds(one, 13) ? 'election-safety' : undefined));
   const budget = { tries: 20, events: Infinity };
   const bounded = await shrink(scenarioOf(64), VIOLATION, { run, budget });
   expect(bounded.tried).toBe(20);
@@ -112,7 +112,7 @@ test('shrinking stops at its budget or signal and returns the best scenario so f
 });
 
 test('shrinking rejects a candidate that cannot run', async () => {
-  const sound = pretend(() => 'election-safety');
+  const sound = fakeRun(() => 'election-safety');
   const run: typeof sound = async (scenario, eventsMax) => {
     if (scenario.nodes < 4) throw new Error('the shape needs four nodes');
     return sound(scenario, eventsMax);
@@ -122,7 +122,7 @@ test('shrinking rejects a candidate that cannot run', async () => {
 });
 
 test('shrinking throws if the scenario does not reproduce the violation', async () => {
-  const run = pretend(() => undefined);
+  const run = fakeRun(() => undefined);
   await expect(shrink(scenarioOf(1), VIOLATION, { run })).rejects.toThrow('election-safety');
 });
 
@@ -138,7 +138,7 @@ async function failing(
       simTimeNs: 20 * SECOND,
       workload: 'rw-register',
     });
-    const { violation, events } = await runScenario(scenario, planted(defect));
+    const { violation, events } = await runScenario(scenario, plantDefect(defect));
     const isOfUse = events >= 2000 && events <= 20_000;
     if (violation !== undefined && isOfUse) return { scenario, violation };
   }
@@ -160,7 +160,7 @@ test.each(QUICK)(
     expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
     expect(after.events).toBeLessThanOrEqual(before.events / 4);
     // The shrunk scenario reproduces the same run, and passes without the bug.
-    const again = await runScenario(shrunk.scenario, planted(defect));
+    const again = await runScenario(shrunk.scenario, plantDefect(defect));
     expect(again.violation).toEqual(result.violation);
     expect(again.events).toBe(after.events);
     expect((await runScenario(shrunk.scenario)).violation).toBeUndefined();

@@ -1,9 +1,9 @@
 import { assert } from '../../../lib/assert.ts';
 import type { Violation } from '../../violation.ts';
-import { planted } from '../planted.ts';
+import { plantDefect } from '../planted.ts';
 import { LINEARIZABILITY, runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Candidate, Failing, Pass } from './candidate.ts';
+import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
 import { LAST_PASSES, PASSES } from './passes.ts';
 
 /** The size of a failing run. */
@@ -47,7 +47,7 @@ export interface ShrinkOptions {
   readonly run?: ((scenario: Scenario, eventsMax: number) => Promise<ScenarioResult>) | undefined;
 }
 
-export interface Shrunk {
+export interface ShrinkResult {
   /** The smallest scenario found that violates the same invariant. */
   readonly scenario: Scenario;
   readonly result: ScenarioResult;
@@ -83,20 +83,20 @@ export async function shrink(
   scenario: Scenario,
   violation: Violation,
   options: ShrinkOptions = {},
-): Promise<Shrunk> {
+): Promise<ShrinkResult> {
   const { defect, yieldToEventLoop } = options;
   const { invariant } = violation;
   const isHistoryDecided = invariant === LINEARIZABILITY;
   const run: Run =
     options.run ??
     ((one, eventsMax) =>
-      runScenario(one, { ...planted(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
+      runScenario(one, { ...plantDefect(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
   const result = await run(scenario, Infinity);
   assert(result.violation?.invariant === invariant, `the scenario violates ${invariant}`);
-  const search = new Search({ scenario, result }, invariant, { ...options, run });
+  const search = new Shrinker({ scenario, result }, invariant, { ...options, run });
   let isFixedPoint = true;
   for (const otherSeeds of OTHER_SEEDS) {
-    isFixedPoint = await search.untilNothingHelps(otherSeeds);
+    isFixedPoint = await search.runToFixedPoint(otherSeeds);
     if (!isFixedPoint) break;
   }
   if (isFixedPoint) isFixedPoint = await search.once(LAST_PASSES, OTHER_SEEDS[0]);
@@ -123,7 +123,7 @@ export function sizeOf(scenario: Scenario, result: ScenarioResult): ScheduleSize
 }
 
 /** Estimates the effort of reading a failure: faults and nodes cost far more than events. */
-function cost({ scenario, result }: Failing): number {
+function cost({ scenario, result }: FailingRun): number {
   const { events, operations, faults, nodes } = sizeOf(scenario, result);
   return events + 100 * operations + 1000 * faults + 1000 * nodes;
 }
@@ -136,8 +136,8 @@ const EVENTS_SLACK = 200;
 type OtherSeeds = (typeof OTHER_SEEDS)[number];
 type Run = NonNullable<ShrinkOptions['run']>;
 
-class Search {
-  best: Failing;
+class Shrinker {
+  best: FailingRun;
   tried = 1;
   events: number;
   readonly steps: string[] = [];
@@ -146,7 +146,11 @@ class Search {
   readonly #options: ShrinkOptions;
   readonly #run: Run;
 
-  constructor(first: Failing, invariant: string, options: ShrinkOptions & { readonly run: Run }) {
+  constructor(
+    first: FailingRun,
+    invariant: string,
+    options: ShrinkOptions & { readonly run: Run },
+  ) {
     this.best = first;
     this.events = first.result.events;
     this.#root = first.scenario.seed;
@@ -156,7 +160,7 @@ class Search {
   }
 
   /** Repeats all passes until none helps. Returns false if the budget or the signal stopped it. */
-  async untilNothingHelps(otherSeeds: OtherSeeds): Promise<boolean> {
+  async runToFixedPoint(otherSeeds: OtherSeeds): Promise<boolean> {
     for (;;) {
       const before = this.best;
       if (!(await this.once(PASSES, otherSeeds))) return false;
@@ -165,7 +169,7 @@ class Search {
   }
 
   /** Runs each pass once. Returns false if the budget or the signal stopped it. */
-  async once(passes: readonly Pass[], otherSeeds: OtherSeeds): Promise<boolean> {
+  async once(passes: readonly ShrinkPass[], otherSeeds: OtherSeeds): Promise<boolean> {
     for (const pass of passes) {
       const candidates = pass(() => this.best);
       let next = candidates.next(false);
@@ -207,7 +211,7 @@ class Search {
     return [current, ...seeds.filter((seed) => seed !== current)];
   }
 
-  async #failing(scenario: Scenario): Promise<Failing | undefined> {
+  async #failing(scenario: Scenario): Promise<FailingRun | undefined> {
     const { onProgress, yieldToEventLoop } = this.#options;
     const eventsMax = EVENTS_SLACK + Math.ceil(this.best.result.events * TOLERANCE);
     this.tried += 1;

@@ -2,14 +2,14 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault } from '../scenario.ts';
 
 /** A half-open time interval, relative to the start of the clients. */
-export interface Stretch {
+export interface Interval {
   readonly fromNs: number;
   readonly toNs: number;
 }
 
 /** Removes an interval with its faults and operations, and moves later ones earlier. */
-export function cutTime(scenario: Scenario, stretch: Stretch): Scenario {
-  const { fromNs, toNs } = stretch;
+export function cutTime(scenario: Scenario, interval: Interval): Scenario {
+  const { fromNs, toNs } = interval;
   const lengthNs = toNs - fromNs;
   const moved = (atNs: number): number => {
     if (atNs < fromNs) return atNs;
@@ -39,7 +39,7 @@ export function cutTime(scenario: Scenario, stretch: Stretch): Scenario {
 }
 
 /** Rounds all scheduled times to a multiple of `unitNs`. */
-export function rounded(scenario: Scenario, unitNs: number): Scenario {
+export function roundSchedule(scenario: Scenario, unitNs: number): Scenario {
   const near = (ns: number): number => Math.round(ns / unitNs) * unitNs;
   const { load } = scenario;
   return {
@@ -60,7 +60,7 @@ export function rounded(scenario: Scenario, unitNs: number): Scenario {
 }
 
 /** Returns the sorted, distinct start and end times in a schedule, including 0 and its end. */
-export function edges({ durationNs, faults, load }: Scenario): readonly number[] {
+export function scheduleBoundaries({ durationNs, faults, load }: Scenario): readonly number[] {
   const times = [
     0,
     durationNs,

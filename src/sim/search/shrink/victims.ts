@@ -1,19 +1,22 @@
 import type { Json } from '../../../../checker/index.ts';
 import { nodesOf, type ScheduledFault } from '../scenario.ts';
-import type { Candidate, Failing } from './candidate.ts';
+import type { Candidate, FailingRun } from './candidate.ts';
 
 /** The fields of a simulator fault that select victims. */
 const FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
 
 /** Replaces victim selectors with a single named node, which is easier to read. */
-export function* nameVictims(best: () => Failing): Generator<Candidate, void, boolean> {
-  yield* pinned(best);
+export function* nameVictims(best: () => FailingRun): Generator<Candidate, void, boolean> {
+  yield* pinNemesisFaults(best);
   for (let at = 0; at < best().scenario.faults.length; at++) {
     for (const node of nodesOf(best().scenario)) {
       const { scenario } = best();
       const fault = scenario.faults[at];
       if (fault === undefined || fault.what.type === 'nemesis') break;
-      const what = onlyOn(fault.what as unknown as Json, node) as unknown as typeof fault.what;
+      const what = replaceVictims(
+        fault.what as unknown as Json,
+        node,
+      ) as unknown as typeof fault.what;
       if (JSON.stringify(what) === JSON.stringify(fault.what)) break;
       const faults = scenario.faults.with(at, { ...fault, what });
       const isTaken = yield {
@@ -27,7 +30,7 @@ export function* nameVictims(best: () => Failing): Generator<Candidate, void, bo
 }
 
 /** Pins each nemesis fault to the victims that it had in the failing run. */
-function* pinned(best: () => Failing): Generator<Candidate, void, boolean> {
+function* pinNemesisFaults(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   let isNew = false;
   const faults = scenario.faults.map((fault): ScheduledFault => {
@@ -43,11 +46,11 @@ function* pinned(best: () => Failing): Generator<Candidate, void, boolean> {
 }
 
 /** Replaces every victim selection with `node`, unless it already names a single node. */
-function onlyOn(json: Json, node: string): Json {
+function replaceVictims(json: Json, node: string): Json {
   if (json === null || typeof json !== 'object' || Array.isArray(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([name, value = null]: [string, Json | undefined]) => {
-      if (!FIELDS.has(name)) return [name, onlyOn(value, node)];
+      if (!FIELDS.has(name)) return [name, replaceVictims(value, node)];
       return [name, Array.isArray(value) && value.length === 1 ? value : [node]];
     }),
   );

@@ -7,12 +7,22 @@ import type { Random } from '../../../lib/prng.ts';
 import type { RangeNs } from '../../profile.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 import type { FaultKind, ScheduledFault } from '../scenario.ts';
-import { drawMembershipFault, drawSilence, MEMBERSHIP_LASTS, SILENCE_LASTS } from './membership.ts';
-import { drawSenderDeath, drawTaste, SIM_FAMILIES, type SimFaultSetting } from './sim-faults.ts';
+import {
+  drawMembershipFault,
+  drawMuteLeaderFault,
+  MEMBERSHIP_DURATION,
+  MUTE_DURATION,
+} from './membership.ts';
+import {
+  drawSenderCrash,
+  drawFaultBias,
+  SIM_FAMILIES,
+  type SimFaultContext,
+} from './sim-faults.ts';
 import { drawRareFaults, RARE_FAULTS, type RareFamily } from './rare-faults.ts';
 
 /** The properties of a scenario that influence its faults. */
-export interface FaultSetting {
+export interface FaultContext {
   readonly nodes: number;
   readonly durationNs: number;
   /** The maximum election timeout, which is the unit of fault durations. */
@@ -30,10 +40,10 @@ export interface FaultSetting {
   /** Whether clients write large values, to exercise the byte limit of logs. */
   readonly writesLongValues: boolean;
   /** The names of fault families that must be included. */
-  readonly asked?: readonly string[] | undefined;
+  readonly requiredFamilies?: readonly string[] | undefined;
 }
 
-interface Setting extends FaultSetting, SimFaultSetting {
+interface Setting extends FaultContext, SimFaultContext {
   /** The weight of each nemesis shape for this seed. */
   readonly shapes: ReadonlyMap<NemesisShape, number>;
 }
@@ -43,13 +53,19 @@ interface Setting extends FaultSetting, SimFaultSetting {
  * simulator has its own disk and clock faults.
  */
 const SIMULATED: ReadonlySet<Capability> = new Set<Capability>(['processes', 'links']);
-const BREAKING = [...nemeses.values()].filter(({ requires }) => SIMULATED.has(requires));
+const DRAWN_NEMESES = [...nemeses.values()].filter(({ requires }) => SIMULATED.has(requires));
 /**
  * The nemesis kinds that share one PRNG stream. Any other kind is a rare fault with its own stream,
  * so that adding a kind does not change the seeds that do not draw it.
  */
-const TOGETHER: ReadonlySet<string> = new Set(['partition', 'kill', 'pause', 'slow', 'reset']);
-const drawnTogether = BREAKING.filter(({ kind }) => TOGETHER.has(kind));
+const SHARED_STREAM_KINDS: ReadonlySet<string> = new Set([
+  'partition',
+  'kill',
+  'pause',
+  'slow',
+  'reset',
+]);
+const drawnTogether = DRAWN_NEMESES.filter(({ kind }) => SHARED_STREAM_KINDS.has(kind));
 
 function drawnShapesOf(kind: string): readonly NemesisShape[] {
   return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
@@ -61,7 +77,7 @@ function drawShapes(random: Random): ReadonlyMap<NemesisShape, number> {
 }
 
 /** A group of faults that a seed enables or disables as a whole. */
-export interface Family {
+export interface FaultFamily {
   readonly name: string;
   readonly nodesMin: number;
   readonly isBackground?: true;
@@ -70,9 +86,9 @@ export interface Family {
   readonly draw: (setting: Setting, random: Random) => FaultKind;
 }
 
-const FAMILIES: readonly Family[] = [
-  ...drawnTogether.map(({ kind }) => ofNemesis(kind)),
-  ...SIM_FAMILIES.map(({ draw, ...family }): Family => ({
+const FAMILIES: readonly FaultFamily[] = [
+  ...drawnTogether.map(({ kind }) => nemesisFamily(kind)),
+  ...SIM_FAMILIES.map(({ draw, ...family }): FaultFamily => ({
     ...family,
     draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }),
   })),
@@ -80,24 +96,24 @@ const FAMILIES: readonly Family[] = [
 
 const RARE: readonly RareFamily[] = [
   ...RARE_FAULTS,
-  ...BREAKING.filter(({ kind }) => !TOGETHER.has(kind)).map(({ kind }) => ({
-    ...ofNemesis(kind),
+  ...DRAWN_NEMESES.filter(({ kind }) => !SHARED_STREAM_KINDS.has(kind)).map(({ kind }) => ({
+    ...nemesisFamily(kind),
     share: 0.1,
-    mayCome: () => true,
+    isEligible: () => true,
   })),
 ];
 
-function ofNemesis(kind: string): Family {
+function nemesisFamily(kind: string): FaultFamily {
   const shapes = drawnShapesOf(kind);
   return {
     name: kind,
     nodesMin: Math.min(...shapes.map(({ nodesMin }) => nodesMin)),
     lasts: { min: 0.1, max: 12 },
     draw: (setting, random) => {
-      const fitting = shapes
+      const compatible = shapes
         .filter(({ nodesMin }) => nodesMin <= setting.nodes)
         .map((one): [number, NemesisShape] => [setting.shapes.get(one) ?? 1, one]);
-      return { type: 'nemesis', kind, shape: weighted(random, fitting).shape };
+      return { type: 'nemesis', kind, shape: weighted(random, compatible).shape };
     },
   };
 }
@@ -109,14 +125,14 @@ const FAULTS_PER_LANE_MAX = 80;
  * Draws the faults of a seed over its entire duration. The enabled families are drawn first,
  * because enabling everything hides bugs that need one fault alone or a rare pair.
  */
-export function drawFaults(given: FaultSetting, random: Random): readonly ScheduledFault[] {
+export function drawFaults(given: FaultContext, random: Random): readonly ScheduledFault[] {
   const setting: Setting = {
     ...given,
-    taste: drawTaste(random.fork('taste')),
+    faultBias: drawFaultBias(random.fork('taste')),
     shapes: drawShapes(random.fork('shapes')),
   };
   const families = drawFamilies(setting, random.fork('families'));
-  const calm = calmStretches(setting, random.fork('calm'));
+  const calm = drawFaultFreeIntervals(setting, random.fork('calm'));
   const lanes = weighted(random.fork('lanes'), [
     [2, 1],
     [3, 2],
@@ -141,8 +157,8 @@ export function drawFaults(given: FaultSetting, random: Random): readonly Schedu
     const lane = { setting, families: SENDERS, calm, lane: 'senders' };
     faults.push(...drawLane(lane, senders));
   }
-  const asked = FAMILIES.filter(({ name }) => given.asked?.includes(name));
-  for (const family of [...asked, ...drawRareFaults(RARE, given, random.fork('rare'))]) {
+  const requiredFamilies = FAMILIES.filter(({ name }) => given.requiredFamilies?.includes(name));
+  for (const family of [...requiredFamilies, ...drawRareFaults(RARE, given, random.fork('rare'))]) {
     const { name } = family;
     const lane = { setting, families: [[1, family]] as const, calm, lane: name };
     faults.push(...drawLane(lane, random.fork(`lane/${name}`)));
@@ -165,7 +181,7 @@ const MEMBERSHIP: Weighted = [
     {
       name: 'membership',
       nodesMin: 1,
-      lasts: MEMBERSHIP_LASTS,
+      lasts: MEMBERSHIP_DURATION,
       draw: (_, random) => ({ type: 'sim', fault: drawMembershipFault(random) }),
     },
   ],
@@ -178,8 +194,11 @@ const SILENCE: Weighted = [
     {
       name: 'silence',
       nodesMin: 1,
-      lasts: SILENCE_LASTS,
-      draw: ({ electionNs }, random) => ({ type: 'sim', fault: drawSilence(electionNs, random) }),
+      lasts: MUTE_DURATION,
+      draw: ({ electionNs }, random) => ({
+        type: 'sim',
+        fault: drawMuteLeaderFault(electionNs, random),
+      }),
     },
   ],
 ];
@@ -192,14 +211,14 @@ const SENDERS: Weighted = [
       name: 'snapshot-sender',
       nodesMin: 3,
       lasts: { min: 4, max: 24 },
-      draw: (_, random) => ({ type: 'sim', fault: drawSenderDeath(random) }),
+      draw: (_, random) => ({ type: 'sim', fault: drawSenderCrash(random) }),
     },
   ],
 ];
 
-type Weighted = readonly (readonly [number, Family])[];
+type Weighted = readonly (readonly [number, FaultFamily])[];
 
-function drawFamilies({ nodes, clocks, changesTimeout }: FaultSetting, random: Random): Weighted {
+function drawFamilies({ nodes, clocks, changesTimeout }: FaultContext, random: Random): Weighted {
   const possible = FAMILIES.filter(
     ({ nodesMin, name }) => nodesMin <= nodes && (clocks !== 'bounded' || name !== 'clock-jump'),
   );
@@ -240,7 +259,10 @@ function drawBackground(families: Weighted, random: Random): Weighted | undefine
 }
 
 /** Draws the fault-free intervals. A short run has none. */
-function calmStretches({ durationNs, calmNs }: FaultSetting, random: Random): readonly RangeNs[] {
+function drawFaultFreeIntervals(
+  { durationNs, calmNs }: FaultContext,
+  random: Random,
+): readonly RangeNs[] {
   const countMax = Math.min(4, Math.floor(durationNs / (4 * calmNs)));
   const count = random.integer(0, countMax);
   return Array.from({ length: count }, (_, i) => {
@@ -250,7 +272,7 @@ function calmStretches({ durationNs, calmNs }: FaultSetting, random: Random): re
   });
 }
 
-interface Lane {
+interface FaultLane {
   readonly setting: Setting;
   readonly families: Weighted;
   readonly calm: readonly RangeNs[];
@@ -259,7 +281,7 @@ interface Lane {
 }
 
 /** Draws a sequence of non-overlapping faults. Different lanes overlap each other. */
-function drawLane({ setting, families, calm, lane }: Lane, random: Random): ScheduledFault[] {
+function drawLane({ setting, families, calm, lane }: FaultLane, random: Random): ScheduledFault[] {
   const { durationNs, electionNs } = setting;
   const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_LANE_MAX);
   const gapNs = logUniform(
@@ -277,12 +299,12 @@ function drawLane({ setting, families, calm, lane }: Lane, random: Random): Sche
     const seed = `${lane}/${faults.length}`;
     const wishedNs = logUniform(random, lasts.min * electionNs, lasts.max * electionNs);
     const what = family.draw(setting, random.fork(seed));
-    const stretch = calm.find((one) => one.maxNs > atNs && one.minNs < atNs + wishedNs);
-    if (stretch !== undefined && stretch.minNs <= atNs) {
-      atNs = stretch.maxNs;
+    const interval = calm.find((one) => one.maxNs > atNs && one.minNs < atNs + wishedNs);
+    if (interval !== undefined && interval.minNs <= atNs) {
+      atNs = interval.maxNs;
       continue;
     }
-    const endNs = Math.min(atNs + wishedNs, stretch?.minNs ?? durationNs, durationNs);
+    const endNs = Math.min(atNs + wishedNs, interval?.minNs ?? durationNs, durationNs);
     faults.push({ atNs, durationNs: Math.max(1, endNs - atNs), seed, what });
     atNs = endNs;
   }

@@ -3,21 +3,21 @@ import type { Random } from '../../../lib/prng.ts';
 import type { SimProfile } from '../../profile.ts';
 import { chance, logUniform } from '../draws.ts';
 import type { ScenarioLoad } from '../scenario.ts';
-import type { FaultSetting } from './faults.ts';
+import type { FaultContext } from './faults.ts';
 import type { Constraints } from './swarm.ts';
 
 /** The lease settings of a seed: its lease reads, and its real and assumed clock drift. */
-export interface Leases {
+export interface LeaseSettings {
   readonly load: (load: ScenarioLoad) => ScenarioLoad;
   readonly on: (profile: SimProfile) => SimProfile;
   /** The required workload, or undefined to let the seed choose. */
   readonly workload: string | undefined;
-  readonly clocks: FaultSetting['clocks'];
+  readonly clocks: FaultContext['clocks'];
   /** The initial drift of all clocks, or undefined to let the seed choose. */
   readonly drift: { readonly driftPpmMax: number } | undefined;
 }
 
-const NONE: Leases = {
+const NONE: LeaseSettings = {
   load: (load) => load,
   on: (profile) => profile,
   clocks: 'any',
@@ -29,19 +29,19 @@ const NONE: Leases = {
 export function drawLeases(
   random: Random,
   { readsByLease, driftsBeyondBound }: Pick<Constraints, 'readsByLease' | 'driftsBeyondBound'>,
-): Leases {
-  if (driftsBeyondBound === true) return wrongClocks(random);
-  if (readsByLease === true) return everywhere(random);
+): LeaseSettings {
+  if (driftsBeyondBound === true) return leasesBeyondDriftBound(random);
+  if (readsByLease === true) return leasesAtDriftBound(random);
   if (!chance(random, 0.4)) return NONE;
   // Draw either a realistic or an extreme drift bound.
   const leaseDriftPpm = chance(random, 0.5)
     ? logUniform(random, 10, 1000)
     : logUniform(random, 1000, 300_000);
   const leaseShare = random.pick([0.2, 0.5, 1]);
-  const isKeen = chance(random, 0.5);
+  const isReadHeavy = chance(random, 0.5);
   const keen = random.fork('keen');
   return {
-    load: (load) => ({ ...(isKeen ? keenReaders(load, keen) : load), leaseShare }),
+    load: (load) => ({ ...(isReadHeavy ? readHeavyLoad(load, keen) : load), leaseShare }),
     on(profile) {
       const node = { ...profile.node, leaseDriftPpm };
       const driftPpmMax = Math.min(profile.driftPpmMax ?? 0, leaseDriftPpm);
@@ -54,16 +54,16 @@ export function drawLeases(
 }
 
 /** Lets clocks drift up to the configured bound, which exposes a lease that is too long. */
-function everywhere(random: Random): Leases {
+function leasesAtDriftBound(random: Random): LeaseSettings {
   const leaseDriftPpm = logUniform(random, 10_000, 300_000);
-  const leases = keenLeases(random, leaseDriftPpm, leaseDriftPpm);
+  const leases = leaseOnlyReads(random, leaseDriftPpm, leaseDriftPpm);
   return { ...leases, on: (profile) => ({ ...leases.on(profile), clockBoundPpm: leaseDriftPpm }) };
 }
 
 /** Lets clocks drift until a slow leader's lease outlasts a fast follower's election timeout. */
-function wrongClocks(random: Random): Leases {
+function leasesBeyondDriftBound(random: Random): LeaseSettings {
   const leaseDriftPpm = logUniform(random, 10, 1000);
-  return keenLeases(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
+  return leaseOnlyReads(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
 }
 
 /**
@@ -72,10 +72,10 @@ function wrongClocks(random: Random): Leases {
  * @param leaseDriftPpm - the drift bound that nodes assume
  * @param driftPpmMax - the real drift bound
  */
-function keenLeases(random: Random, leaseDriftPpm: number, driftPpmMax: number): Leases {
+function leaseOnlyReads(random: Random, leaseDriftPpm: number, driftPpmMax: number): LeaseSettings {
   const keen = random.fork('keen');
   return {
-    load: (load) => ({ ...keenReaders(load, keen), leaseShare: 1 }),
+    load: (load) => ({ ...readHeavyLoad(load, keen), leaseShare: 1 }),
     on: (profile) => ({ ...profile, node: { ...profile.node, checkQuorum: true, leaseDriftPpm } }),
     clocks: 'drifting',
     // Other workloads have no `readShare` setting.
@@ -88,7 +88,7 @@ function keenLeases(random: Random, leaseDriftPpm: number, driftPpmMax: number):
  * Makes clients mostly read, with short deadlines. Otherwise they would block on writes to an
  * isolated leader and send no reads just when its lease expires.
  */
-function keenReaders(load: ScenarioLoad, random: Random): ScenarioLoad {
+function readHeavyLoad(load: ScenarioLoad, random: Random): ScenarioLoad {
   return {
     ...load,
     concurrency: random.integer(15, 40),

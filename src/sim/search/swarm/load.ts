@@ -2,7 +2,7 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 import type { ScenarioLoad } from '../scenario.ts';
-import { simulated } from '../workloads.ts';
+import { SIMULATED_WORKLOADS } from '../workloads.ts';
 
 /** The approximate total rate: high enough for operations to overlap, and low enough to check. */
 const OPERATIONS_PER_SECOND = 50;
@@ -12,7 +12,7 @@ const OPERATIONS_PER_SECOND = 50;
  *
  * @param fixedWorkload - overrides the drawn workload
  */
-export function drawLoad(random: Random, asked?: string): ScenarioLoad {
+export function drawLoad(random: Random, fixedWorkload?: string): ScenarioLoad {
   const concurrency = weighted(random, [
     [1, 1],
     [3, random.integer(2, 5)],
@@ -22,7 +22,7 @@ export function drawLoad(random: Random, asked?: string): ScenarioLoad {
   const isOpen = chance(random, 0.5);
   const hasFewValues = chance(random, 0.3);
   const registers = random.pick(['register', 'rw-register']);
-  const workload = asked ?? drawWorkload(registers, random.fork('workload'));
+  const workload = fixedWorkload ?? drawWorkload(registers, random.fork('workload'));
   return {
     workload,
     concurrency,
@@ -33,7 +33,7 @@ export function drawLoad(random: Random, asked?: string): ScenarioLoad {
     settings: {
       readShare: random.pick([0.1, 0.3, 0.5, 0.7, 0.9]),
       keys: logUniform(random, 1, 16),
-      ...settingsOf(workload, random.fork(`settings of ${workload}`)),
+      ...drawSettings(workload, random.fork(`settings of ${workload}`)),
     },
     ratePerSecond: isOpen ? logUniform(random, 25, 2 * OPERATIONS_PER_SECOND) : null,
     thinkNs: isOpen ? 0 : Math.round((concurrency / OPERATIONS_PER_SECOND) * SECOND),
@@ -44,18 +44,20 @@ export function drawLoad(random: Random, asked?: string): ScenarioLoad {
 /** Half of the seeds use registers, which are cheapest to check. The rest use other workloads. */
 function drawWorkload(registers: string, random: Random): string {
   if (chance(random, 0.5)) return registers;
-  const others = [...simulated.keys()].filter((name) => !REGISTERS.includes(name));
-  const drawn = random.pick(others.filter((name) => !LATER.includes(name)));
+  const others = [...SIMULATED_WORKLOADS.keys()].filter((name) => !REGISTERS.includes(name));
+  const drawn = random.pick(others.filter((name) => !ADDED_WORKLOADS.includes(name)));
   const later = random.fork('later');
-  return chance(later, LATER.length / others.length) ? later.pick(LATER) : drawn;
+  return chance(later, ADDED_WORKLOADS.length / others.length)
+    ? later.pick(ADDED_WORKLOADS)
+    : drawn;
 }
 
 const REGISTERS = ['register', 'rw-register'];
 /** These newer workloads are drawn separately so that most seeds kept their scenario. */
-const LATER = ['bank', 'staleness', 'churn'];
+const ADDED_WORKLOADS = ['bank', 'staleness', 'churn'];
 
 /** Draws the workload-specific settings. */
-function settingsOf(workload: string, random: Random): Readonly<Record<string, number>> {
+function drawSettings(workload: string, random: Random): Readonly<Record<string, number>> {
   switch (workload) {
     case 'append':
     case 'set':

@@ -1,6 +1,6 @@
 import type { Random } from '../../../lib/prng.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { MembershipAim, MembershipFault, MuteLeaderFault } from '../../faults/faults.ts';
+import type { MembershipGoal, MembershipFault, MuteLeaderFault } from '../../faults/faults.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 
 /** The fraction of seeds with membership changes. */
@@ -11,9 +11,9 @@ const NODES_MAX = 7;
 export function drawSpares(
   random: Random,
   nodes: number,
-  isAsked: boolean = false,
+  isRequired: boolean = false,
 ): number | undefined {
-  if (!chance(random, SHARE) && !isAsked) return undefined;
+  if (!chance(random, SHARE) && !isRequired) return undefined;
   const wished = weighted(random, [
     [1, 0],
     [3, 1],
@@ -24,7 +24,7 @@ export function drawSpares(
 }
 
 /** The duration range in election timeouts. Some faults end while their change is in progress. */
-export const MEMBERSHIP_LASTS: { readonly min: number; readonly max: number } = {
+export const MEMBERSHIP_DURATION: { readonly min: number; readonly max: number } = {
   min: 0.5,
   max: 15,
 };
@@ -33,7 +33,7 @@ export function drawMembershipFault(random: Random): MembershipFault {
   return { type: 'membership', aim: drawAim(random), isUndone: chance(random, 0.4) };
 }
 
-function drawAim(random: Random): MembershipAim {
+function drawAim(random: Random): MembershipGoal {
   const of = random.pick(['leader', 'follower', 'any'] as const);
   // Change one node, a few, or as many as possible.
   const count = weighted(random, [
@@ -41,7 +41,7 @@ function drawAim(random: Random): MembershipAim {
     [3, random.integer(2, 3)],
     [2, NODES_MAX],
   ]);
-  return weighted<MembershipAim>(random, [
+  return weighted<MembershipGoal>(random, [
     [3, { type: 'add', count }],
     [3, { type: 'remove', count, of }],
     [4, { type: 'replace', count, of }],
@@ -49,10 +49,10 @@ function drawAim(random: Random): MembershipAim {
 }
 
 /** The duration range in election timeouts, long enough to span several membership changes. */
-export const SILENCE_LASTS: { readonly min: number; readonly max: number } = { min: 8, max: 40 };
+export const MUTE_DURATION: { readonly min: number; readonly max: number } = { min: 8, max: 40 };
 
 /** Mutes a leader long enough for others to lead, change the membership and compact their logs. */
-export function drawSilence(electionNs: number, random: Random): MuteLeaderFault {
+export function drawMuteLeaderFault(electionNs: number, random: Random): MuteLeaderFault {
   return {
     type: 'mute-leader',
     once: 'changing-members',

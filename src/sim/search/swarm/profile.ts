@@ -7,7 +7,7 @@ const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
 
 /** The parts of a profile that the caller fixes. */
-interface AskedProfile {
+interface ProfileConstraints {
   readonly driftPpmMax?: number;
   /** Whether restarted nodes use a much shorter election timeout. */
   readonly changesTimeout?: boolean | undefined;
@@ -26,8 +26,8 @@ interface AskedProfile {
  * requirement (§5.6, broadcast time ≪ election timeout), so that liveness can be checked for every
  * seed. The margin varies from narrow to wide.
  */
-export function drawProfile(random: Random, asked: AskedProfile = {}): SimProfile {
-  const { isFar = false } = asked;
+export function drawProfile(random: Random, constraints: ProfileConstraints = {}): SimProfile {
+  const { isFar = false } = constraints;
   const latency = rangeNs(random.fork('latency'), {
     minNs: isFar ? 20 * MILLISECOND : 100 * MICROSECOND,
     maxNs: isFar ? 40 * MILLISECOND : 8 * MILLISECOND,
@@ -40,7 +40,7 @@ export function drawProfile(random: Random, asked: AskedProfile = {}): SimProfil
     spread: 8,
   });
   const read = rangeNs(disks, { minNs: 10 * MICROSECOND, maxNs: MILLISECOND, spread: 4 });
-  const driftPpmMax = asked.driftPpmMax ?? drawDrift(random.fork('drift'));
+  const driftPpmMax = constraints.driftPpmMax ?? drawDrift(random.fork('drift'));
   // The broadcast time is a round trip plus one fsync.
   const broadcastNs = 2 * latency.maxNs + sync.maxNs;
   return {
@@ -60,17 +60,17 @@ export function drawProfile(random: Random, asked: AskedProfile = {}): SimProfil
       spread: 3,
     }),
     node: {
-      ...drawTunables(random.fork('tunables'), { ...asked, broadcastNs, driftPpmMax }),
-      ...withFewEntries(drawLog(random.fork('snapshots')), asked.compactsOften),
-      ...drawLogBytes(random.fork('log bytes'), asked.boundsLog),
+      ...drawNodeSettings(random.fork('tunables'), { ...constraints, broadcastNs, driftPpmMax }),
+      ...withFewEntries(drawLog(random.fork('snapshots')), constraints.compactsOften),
+      ...drawLogBytes(random.fork('log bytes'), constraints.boundsLog),
       ...drawElections(random.fork('elections')),
       ...drawBatchDelay(random.fork('batch delay')),
-      ...drawFsync(random.fork('syncs'), asked.syncsLazily),
+      ...drawFsync(random.fork('syncs'), constraints.syncsLazily),
     },
   };
 }
 
-function drawTunables(
+function drawNodeSettings(
   random: Random,
   {
     broadcastNs,
@@ -147,17 +147,17 @@ function drawLog(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapsho
 /** Compacts so aggressively that a follower which misses a few entries needs a snapshot. */
 function withFewEntries(
   log: Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'>,
-  isAsked: boolean = false,
+  isRequired: boolean = false,
 ): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
-  if (!isAsked) return log;
+  if (!isRequired) return log;
   // One small chunk at a time makes a snapshot transfer last a while.
-  const pieces = { chunkBytes: 64, windowBytes: 64 };
-  return { ...log, snapshots: { ...log.snapshots, threshold: 10, trailing: 0, ...pieces } };
+  const chunking = { chunkBytes: 64, windowBytes: 64 };
+  return { ...log, snapshots: { ...log.snapshots, threshold: 10, trailing: 0, ...chunking } };
 }
 
 /** In some seeds, logs are limited by bytes and clients write large values. */
-function drawLogBytes(random: Random, isAsked: boolean = false): Pick<NodeProfile, 'snapshots'> {
-  if (!chance(random, 0.05) && !isAsked) return {};
+function drawLogBytes(random: Random, isRequired: boolean = false): Pick<NodeProfile, 'snapshots'> {
+  if (!chance(random, 0.05) && !isRequired) return {};
   const bytes = (): number => logUniform(random, 64 * KIBIBYTE, 160 * KIBIBYTE);
   const entries = { threshold: 100_000, trailing: 100_000 };
   return { snapshots: { ...entries, thresholdBytes: bytes(), trailingBytes: bytes() } };

@@ -1,13 +1,13 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
-import type { Family, FaultSetting } from './faults.ts';
+import type { FaultFamily, FaultContext } from './faults.ts';
 
 /** A fault family that only a few seeds have, in addition to their other faults. */
-export interface RareFamily extends Family {
+export interface RareFamily extends FaultFamily {
   /** The fraction of eligible seeds that have this family. */
   readonly share: number;
-  readonly mayCome: (setting: FaultSetting) => boolean;
+  readonly isEligible: (setting: FaultContext) => boolean;
 }
 
 export const RARE_FAULTS: readonly RareFamily[] = [
@@ -17,10 +17,10 @@ export const RARE_FAULTS: readonly RareFamily[] = [
     lasts: { min: 0.1, max: 3 },
     share: 0.15,
     // An empty directory would not know about membership changes.
-    mayCome: ({ changesMembers }) => !changesMembers,
-    draw: ({ taste }, random) => ({
+    isEligible: ({ changesMembers }) => !changesMembers,
+    draw: ({ faultBias }, random) => ({
       type: 'sim',
-      fault: { type: 'lost-directory', victims: weighted(random, taste.victims) },
+      fault: { type: 'lost-directory', victims: weighted(random, faultBias.victims) },
     }),
   },
   {
@@ -28,7 +28,7 @@ export const RARE_FAULTS: readonly RareFamily[] = [
     nodesMin: 1,
     lasts: { min: 0.5, max: 20 },
     share: 0.1,
-    mayCome: () => true,
+    isEligible: () => true,
     draw: (_, random) => ({
       type: 'sim',
       fault: {
@@ -42,7 +42,7 @@ export const RARE_FAULTS: readonly RareFamily[] = [
     nodesMin: 1,
     lasts: { min: 10, max: 100 },
     share: 1,
-    mayCome: ({ writesLongValues }) => writesLongValues,
+    isEligible: ({ writesLongValues }) => writesLongValues,
     draw: (_, random) => ({
       type: 'sim',
       fault: {
@@ -58,10 +58,10 @@ export const RARE_FAULTS: readonly RareFamily[] = [
     nodesMin: 2,
     lasts: { min: 0.1, max: 3 },
     share: 0.05,
-    mayCome: () => true,
-    draw: ({ taste }, random) => ({
+    isEligible: () => true,
+    draw: ({ faultBias }, random) => ({
       type: 'sim',
-      fault: { type: 'copied-directory', victims: weighted(random, taste.victims) },
+      fault: { type: 'copied-directory', victims: weighted(random, faultBias.victims) },
     }),
   },
   {
@@ -69,10 +69,10 @@ export const RARE_FAULTS: readonly RareFamily[] = [
     nodesMin: 2,
     lasts: { min: 0.01, max: 1 },
     share: 0.1,
-    mayCome: () => true,
-    draw: ({ taste }, random) => ({
+    isEligible: () => true,
+    draw: ({ faultBias }, random) => ({
       type: 'sim',
-      fault: { type: 'absurd-term', victims: weighted(random, taste.victims) },
+      fault: { type: 'absurd-term', victims: weighted(random, faultBias.victims) },
     }),
   },
 ];
@@ -80,11 +80,11 @@ export const RARE_FAULTS: readonly RareFamily[] = [
 /** Draws which of the rare families a seed has. */
 export function drawRareFaults(
   families: readonly RareFamily[],
-  setting: FaultSetting,
+  setting: FaultContext,
   random: Random,
 ): readonly RareFamily[] {
-  return families.filter(({ name, share, nodesMin, mayCome }) => {
-    if (setting.nodes < nodesMin || !mayCome(setting)) return false;
-    return setting.asked?.includes(name) === true || chance(random.fork(name), share);
+  return families.filter(({ name, share, nodesMin, isEligible }) => {
+    if (setting.nodes < nodesMin || !isEligible(setting)) return false;
+    return setting.requiredFamilies?.includes(name) === true || chance(random.fork(name), share);
   });
 }

@@ -12,18 +12,18 @@ import { PORT_CALLS } from '../../node-ports.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 
 /** The properties of a scenario that influence its simulator-only faults. */
-export interface SimFaultSetting {
+export interface SimFaultContext {
   readonly nodes: number;
   /** The maximum election timeout. */
   readonly electionNs: number;
-  readonly taste: Taste;
+  readonly faultBias: FaultBias;
 }
 
 /**
  * The fault preferences of a seed. They are drawn once so that its faults hit the same spot
  * repeatedly, since scattered faults rarely combine into a bug.
  */
-export interface Taste {
+export interface FaultBias {
   readonly victims: readonly (readonly [number, Victims])[];
   readonly links: readonly (readonly [number, LinkDirection])[];
   readonly calls: readonly CrashFault['call'][];
@@ -36,7 +36,7 @@ type LinkDirection = 'sent' | 'received' | 'both' | 'random';
 const VICTIMS: readonly Victims[] = ['one', 'leader', 'follower', 'minority', 'majority', 'all'];
 const DIRECTIONS: readonly LinkDirection[] = ['sent', 'received', 'both', 'random'];
 
-export function drawTaste(random: Random): Taste {
+export function drawFaultBias(random: Random): FaultBias {
   const bias = <T>(choices: readonly T[]): readonly (readonly [number, T])[] =>
     choices.map((choice) => [logUniform(random, 1, 100), choice]);
   return {
@@ -57,7 +57,7 @@ export interface SimFamily {
   readonly isBackground?: true;
   /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };
-  readonly draw: (setting: SimFaultSetting, random: Random) => SimFault;
+  readonly draw: (setting: SimFaultContext, random: Random) => SimFault;
 }
 
 const SHORT = { min: 0.01, max: 3 };
@@ -128,7 +128,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     isBackground: true,
     // The drift lasts long enough to overlap other faults.
     lasts: { min: 2, max: 60 },
-    draw: ({ taste }, random) => {
+    draw: ({ faultBias }, random) => {
       // Draw a realistic drift, or one large enough to expose any reliance on clocks.
       const ppm = chance(random, 0.3)
         ? logUniform(random, 100, 50_000)
@@ -136,7 +136,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
       const partsPerMillion = chance(random, 0.6) ? -ppm : ppm;
       return {
         type: 'clock',
-        victims: weighted(random, taste.victims),
+        victims: weighted(random, faultBias.victims),
         change: { type: 'drift', partsPerMillion },
       };
     },
@@ -145,9 +145,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'clock-jump',
     nodesMin: 1,
     lasts: SHORT,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'clock',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       change: { type: 'jump', aheadNs: logUniform(random, MILLISECOND, 60 * SECOND) },
     }),
   },
@@ -155,21 +155,21 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'power-failure',
     nodesMin: 1,
     lasts: SHORT,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'power-failure',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
     }),
   },
   {
     name: 'crash',
     nodesMin: 1,
     lasts: { min: 0.2, max: 5 },
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'crash',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       how: random.pick(['kill', 'power-failure']),
-      call: random.pick(taste.calls),
-      nth: logUniform(random, 1, taste.nthMax),
+      call: random.pick(faultBias.calls),
+      nth: logUniform(random, 1, faultBias.nthMax),
       moment: random.pick(['before', 'after']),
       again: weighted(random, [
         [4, 0],
@@ -183,14 +183,20 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     nodesMin: 1,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: ({ taste }, random) => ({ type: 'young-leader', ...drawDeath(taste, random) }),
+    draw: ({ faultBias }, random) => ({
+      type: 'young-leader',
+      ...drawTriggeredCrash(faultBias, random),
+    }),
   },
   {
     name: 'young-voter',
     nodesMin: 2,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: ({ taste }, random) => ({ type: 'young-voter', ...drawDeath(taste, random) }),
+    draw: ({ faultBias }, random) => ({
+      type: 'young-voter',
+      ...drawTriggeredCrash(faultBias, random),
+    }),
   },
   {
     name: 'mute-leader',
@@ -208,9 +214,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'transfer',
     nodesMin: 2,
     lasts: SHORT,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'transfer',
-      ...(chance(random, 0.2) ? {} : { to: weighted(random, taste.victims) }),
+      ...(chance(random, 0.2) ? {} : { to: weighted(random, faultBias.victims) }),
     }),
   },
   {
@@ -218,12 +224,12 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     nodesMin: 1,
     isBackground: true,
     lasts: LONG,
-    draw: ({ electionNs, taste }, random) => {
+    draw: ({ electionNs, faultBias }, random) => {
       const minNs = logUniform(random, MILLISECOND, electionNs);
       const addNs = { minNs, maxNs: logUniform(random, minNs, 2 * minNs) };
       return {
         type: 'disk',
-        victims: weighted(random, taste.victims),
+        victims: weighted(random, faultBias.victims),
         trouble: { type: 'slow', addNs },
       };
     },
@@ -232,9 +238,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'full-disk',
     nodesMin: 1,
     lasts: LONG,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'disk',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       trouble: { type: 'full', freeBytes: random.integer(0, 4096) },
     }),
   },
@@ -242,9 +248,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'failed-sync',
     nodesMin: 1,
     lasts: SHORT,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'disk',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       trouble: { type: 'failed-sync' },
     }),
   },
@@ -252,9 +258,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'read-errors',
     nodesMin: 1,
     lasts: LONG,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'disk',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       trouble: { type: 'read-errors', probability: logUniform(random, 10, 1000) / 1000 },
     }),
   },
@@ -263,9 +269,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
     lasts: SHORT,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'disk',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       trouble: { type: 'bit-flips', count: logUniform(random, 1, 16) },
     }),
   },
@@ -273,9 +279,9 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'snapshot-flip',
     nodesMin: 3,
     lasts: SHORT,
-    draw: ({ taste }, random) => ({
+    draw: ({ faultBias }, random) => ({
       type: 'disk',
-      victims: weighted(random, taste.victims),
+      victims: weighted(random, faultBias.victims),
       trouble: { type: 'snapshot-flip', when: random.pick(['now', 'restart']) },
     }),
   },
@@ -294,7 +300,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
 ];
 
 /** Draws a crash at some point during a snapshot transfer. */
-export function drawSenderDeath(random: Random): SnapshotSenderFault {
+export function drawSenderCrash(random: Random): SnapshotSenderFault {
   return {
     type: 'snapshot-sender',
     how: random.pick(['kill', 'power-failure']),
@@ -304,17 +310,17 @@ export function drawSenderDeath(random: Random): SnapshotSenderFault {
   };
 }
 
-function drawDeath(taste: Taste, random: Random): Omit<YoungLeaderFault, 'type'> {
+function drawTriggeredCrash(faultBias: FaultBias, random: Random): Omit<YoungLeaderFault, 'type'> {
   return {
     how: random.pick(['kill', 'power-failure']),
-    call: random.pick(taste.calls),
-    nthMax: logUniform(random, 1, taste.nthMax),
+    call: random.pick(faultBias.calls),
+    nthMax: logUniform(random, 1, faultBias.nthMax),
     moment: random.pick(['before', 'after']),
   };
 }
 
-function drawLinks({ taste }: SimFaultSetting, random: Random): LinkChoice {
-  const direction = weighted(random, taste.links);
+function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkChoice {
+  const direction = weighted(random, faultBias.links);
   if (direction === 'random') return { count: logUniform(random, 1, 12) };
-  return { of: weighted(random, taste.victims), direction };
+  return { of: weighted(random, faultBias.victims), direction };
 }

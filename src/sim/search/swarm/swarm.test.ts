@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nemeses } from '../../../../nemesis/index.ts';
-import { simulated } from '../workloads.ts';
+import { SIMULATED_WORKLOADS } from '../workloads.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import type { FaultKind, Scenario } from '../scenario.ts';
 import { drawScenario } from './swarm.ts';
@@ -59,11 +59,13 @@ test('the swarm draws every fault and every cluster size', () => {
 
 test('the swarm draws every workload, and fixing the workload changes nothing else', () => {
   const scenarios = drawn(200);
-  expect(new Set(scenarios.map(({ load }) => load.workload))).toEqual(new Set(simulated.keys()));
+  expect(new Set(scenarios.map(({ load }) => load.workload))).toEqual(
+    new Set(SIMULATED_WORKLOADS.keys()),
+  );
   for (const one of scenarios.slice(0, 20)) {
-    const asked = drawScenario(one.seed, { workload: 'queue' });
+    const constrained = drawScenario(one.seed, { workload: 'queue' });
     const { workload: _, settings: __, ...rest } = one.load;
-    expect(asked).toMatchObject({ ...one, load: { ...rest, workload: 'queue' } });
+    expect(constrained).toMatchObject({ ...one, load: { ...rest, workload: 'queue' } });
   }
 });
 

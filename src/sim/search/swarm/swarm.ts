@@ -68,7 +68,7 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
   );
   const spares = drawSpares(random.fork('membership'), nodes, constraints.changesMembers);
   const electionNs = profile.node.electionTimeout.maxNs;
-  const calmNs = drawCalm(random.fork('calm'), { profile, nodes, durationNs });
+  const calmNs = drawFaultFreeNs(random.fork('calm'), { profile, nodes, durationNs });
   return {
     seed,
     nodes,
@@ -87,7 +87,7 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
         compactsOften: compactsOften === true,
         clocks: leases.clocks,
         writesLongValues: profile.node.snapshots?.thresholdBytes !== undefined,
-        asked: constraints.faults,
+        requiredFamilies: constraints.faults,
       },
       random.fork('faults'),
     ),
@@ -98,7 +98,7 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
  * Draws the length of fault-free intervals: usually enough for progress, and in a third of the
  * seeds enough for a liveness check.
  */
-function drawCalm(
+function drawFaultFreeNs(
   random: Random,
   { profile, nodes, durationNs }: Pick<Scenario, 'profile' | 'nodes' | 'durationNs'>,
 ): number {

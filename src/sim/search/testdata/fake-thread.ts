@@ -1,7 +1,7 @@
 // A fake worker whose seed names select the outcome: `ok`, `fail`, `slow-fail`, `hang`, `die` or
 // `throw`.
 import { setTimeout } from 'node:timers/promises';
-import { noCounts } from '../../coverage/coverage.ts';
+import { zeroCounts } from '../../coverage/coverage.ts';
 import { Host } from '../../../lib/threads/host.ts';
 import type { SeedThread } from '../pool-messages.ts';
 import type { SeedOutcome } from '../run-seed.ts';
@@ -15,7 +15,7 @@ function outcome(seed: string, isFailure: boolean): SeedOutcome {
     cpuNs: 10,
     events: 100,
     operations: 1,
-    coverage: noCounts(),
+    coverage: zeroCounts(),
     liveness: {
       requests: 2,
       failedRequests: 1,

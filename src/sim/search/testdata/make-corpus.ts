@@ -4,13 +4,13 @@
 import { writeFileSync } from 'node:fs';
 import { DEFECTS } from '../../../raft/defects/index.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { huntDefect, scenarioJson, shrink } from '../index.ts';
+import { searchForDefect, scenarioJson, shrink } from '../index.ts';
 
 const VERSION = '0.1.0';
-const asked = process.argv.slice(2);
+const names = process.argv.slice(2);
 
-for (const defect of asked.length > 0 ? asked : DEFECTS.keys()) {
-  const { found, seeds } = await huntDefect(defect, { budgetNs: 600 * SECOND });
+for (const defect of names.length > 0 ? names : DEFECTS.keys()) {
+  const { found, seeds } = await searchForDefect(defect, { budgetNs: 600 * SECOND });
   if (found === undefined) throw new Error(`${defect} was not found in ${seeds} seeds`);
   const { scenario, result, tried } = await shrink(found.scenario, found.violation, { defect });
   const about = result.violation?.sentence ?? found.violation.sentence;

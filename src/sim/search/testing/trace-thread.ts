@@ -2,12 +2,12 @@
 import { nodeId } from '../../../raft/core/types.ts';
 import { Trace } from '../../trace/trace.ts';
 import { Host } from '../../../lib/threads/host.ts';
-import type { Conversation } from '../../../lib/threads/thread.ts';
+import type { ThreadProtocol } from '../../../lib/threads/thread.ts';
 import { runSeed } from '../run-seed.ts';
 import { nodesOf } from '../scenario.ts';
 import { type Constraints, drawScenario } from '../swarm/swarm.ts';
 
-export interface TraceThread extends Conversation {
+export interface TraceThread extends ThreadProtocol {
   readonly question: { readonly seed: string; readonly constraints: Constraints };
   readonly answer: string;
 }

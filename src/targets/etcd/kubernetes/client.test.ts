@@ -2,15 +2,15 @@ import type { Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Json } from '../../../../checker/index.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { answerText, startAnswering } from '../../testing/rude-server.ts';
+import { httpResponse, startScriptedRawServer } from '../../testing/raw-server.ts';
 import { toBase64 } from '../gateway.ts';
 import { makeEtcdTarget } from '../index.ts';
 
 const OPTIONS = { readMode: 'linearizable', model: 'kubernetes', inSessions: false };
 const CREATE = { name: 'a', value: 1 };
 
-async function setUpClient(...responses: Parameters<typeof startAnswering>[0]) {
-  const server = await startAnswering(responses);
+async function setUpClient(...responses: Parameters<typeof startScriptedRawServer>[0]) {
+  const server = await startScriptedRawServer(responses);
   const client = makeEtcdTarget().connect(server.url, OPTIONS);
   onTestFinished(async () => {
     await client[Symbol.asyncDispose]();
@@ -37,7 +37,7 @@ test.each([
 ])(
   'a write whose connection closes %s the response completes as %s and is not retried',
   async (_, type, end) => {
-    const response = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
+    const response = httpResponse(200, '{"header":{"revision":"5"},"succeeded":true}');
     const { server, invoke } = await setUpClient((socket) => socket.end(response.slice(0, end)));
     expect(await invoke('create', CREATE)).toMatchObject({ type });
     expect(server.seen).toHaveLength(1);

@@ -1,10 +1,10 @@
 import type { Completion } from '../../../contracts/client.ts';
 import { Connection } from '../../http/connection.ts';
-import { type Access, headersOf } from '../access.ts';
-import { type Fields, fieldsOf, numberOf, recordsOf } from '../gateway.ts';
-import { under } from '../requests.ts';
+import { type EtcdCredentials, authHeaders } from '../access.ts';
+import { type JsonFields, asFields, asNumber, asRecords } from '../gateway.ts';
+import { prefixRange } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
-import { type Stored, storedOf } from './requests.ts';
+import { type StoredObject, parseStoredObject } from './requests.ts';
 
 /** This must contain "compacted", like etcd's own error, to make the workload list again. */
 const COMPACTED = 'the revisions of the watch were compacted';
@@ -13,7 +13,7 @@ const COMPACTED = 'the revisions of the watch were compacted';
 export class Informer implements AsyncDisposable {
   readonly #namespace: string;
   readonly #connection: Connection;
-  readonly #events: (Stored & { readonly previous: number })[] = [];
+  readonly #events: (StoredObject & { readonly previous: number })[] = [];
   /** The revision up to which events have been returned. */
   #position: number;
   #ended: string | undefined;
@@ -21,15 +21,15 @@ export class Informer implements AsyncDisposable {
 
   constructor(
     url: string,
-    access: Access,
+    access: EtcdCredentials,
     { namespace, after }: { readonly namespace: string; readonly after: number },
   ) {
     this.#namespace = namespace;
     this.#position = after;
     this.#connection = new Connection(url, access.tls);
     streamWatch(this.#connection, {
-      request: { ...under(namespace), start_revision: String(after + 1), prev_kv: true },
-      headers: headersOf(access, url),
+      request: { ...prefixRange(namespace), start_revision: String(after + 1), prev_kv: true },
+      headers: authHeaders(access, url),
       onResult: (result) => this.#receive(result),
       onEnd: (reason) => this.#end(reason),
     });
@@ -63,20 +63,20 @@ export class Informer implements AsyncDisposable {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  #receive(result: Fields): void {
+  #receive(result: JsonFields): void {
     if (this.#ended !== undefined) return;
-    const events = recordsOf(result['events']);
+    const events = asRecords(result['events']);
     // etcd omits a previous version that was compacted. Otherwise only a creation lacks one.
-    const lacksPrevious = ({ kv, prev_kv }: Fields): boolean =>
-      fieldsOf(prev_kv) === undefined && numberOf(fieldsOf(kv)?.['version']) !== 1;
-    if (numberOf(result['compact_revision']) > 0 || events.some(lacksPrevious)) {
+    const lacksPrevious = ({ kv, prev_kv }: JsonFields): boolean =>
+      asFields(prev_kv) === undefined && asNumber(asFields(kv)?.['version']) !== 1;
+    if (asNumber(result['compact_revision']) > 0 || events.some(lacksPrevious)) {
       return this.#end(COMPACTED);
     }
     for (const { type, kv, prev_kv } of events) {
       this.#events.push({
-        ...storedOf(this.#namespace, fieldsOf(kv) ?? {}),
+        ...parseStoredObject(this.#namespace, asFields(kv) ?? {}),
         ...(type === 'DELETE' ? { value: null } : {}),
-        previous: numberOf(fieldsOf(prev_kv)?.['mod_revision']),
+        previous: asNumber(asFields(prev_kv)?.['mod_revision']),
       });
     }
     this.#onChange?.();

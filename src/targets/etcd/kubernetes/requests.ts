@@ -1,8 +1,15 @@
 import type { Invocation } from '../../../contracts/client.ts';
 import { tryParseJson } from '../../responses.ts';
-import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from '../gateway.ts';
+import {
+  type JsonFields,
+  asFields,
+  fromBase64,
+  asNumber,
+  asRecords,
+  toBase64,
+} from '../gateway.ts';
 import { headerOf } from '../members.ts';
-import { under } from '../requests.ts';
+import { prefixRange } from '../requests.ts';
 
 type Json = Invocation['value'];
 
@@ -12,13 +19,13 @@ const LASTING_SECONDS = 30 * 24 * 3600;
 export interface Request {
   readonly path: string;
   readonly body: object;
-  readonly parseResponse: (response: Fields) => {
+  readonly parseResponse: (response: JsonFields) => {
     readonly value: Json;
     readonly applied?: boolean;
   };
 }
 
-export type Stored = {
+export type StoredObject = {
   readonly name: string;
   readonly mod: number;
   readonly value: Json;
@@ -26,12 +33,15 @@ export type Stored = {
 };
 
 /** Maps an operation of the `kubernetes` model, except a watch, to one request. */
-export function requestOf({ f, key = '', value }: Invocation, serializable: boolean): Request {
+export function toKubernetesRequest(
+  { f, key = '', value }: Invocation,
+  serializable: boolean,
+): Request {
   switch (f) {
     case 'list':
       return {
         path: '/v3/kv/range',
-        body: { ...under(key), serializable },
+        body: { ...prefixRange(key), serializable },
         parseResponse: (response) => ({
           value: { ...revisionOf(response), objects: parseObjects(key, response) },
         }),
@@ -49,12 +59,12 @@ export function requestOf({ f, key = '', value }: Invocation, serializable: bool
         parseResponse: (response) => ({ value: revisionOf(response) }),
       };
     default:
-      return writeIf(f, key, fieldsOf(value) ?? {});
+      return writeIf(f, key, asFields(value) ?? {});
   }
 }
 
 /** Writes if `mod_revision` (0 for an absent key) matches, and otherwise reads the object. */
-function writeIf(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
+function writeIf(f: string, namespace: string, { name, mod, value, lease }: JsonFields): Request {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
     f === 'delete'
@@ -63,13 +73,13 @@ function writeIf(f: string, namespace: string, { name, mod, value, lease }: Fiel
   return {
     path: '/v3/kv/txn',
     body: {
-      compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: String(numberOf(mod)) }],
+      compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: String(asNumber(mod)) }],
       success: [change],
       failure: [{ request_range: { key } }],
     },
     parseResponse(response) {
       if (response['succeeded'] === true) return { value: revisionOf(response) };
-      const range = fieldsOf(recordsOf(response['responses'])[0]?.['response_range']) ?? {};
+      const range = asFields(asRecords(response['responses'])[0]?.['response_range']) ?? {};
       return {
         value: { ...revisionOf(response), objects: parseObjects(namespace, range) },
         applied: false,
@@ -78,18 +88,21 @@ function writeIf(f: string, namespace: string, { name, mod, value, lease }: Fiel
   };
 }
 
-function revisionOf(response: Fields): { readonly revision: number } {
-  return { revision: numberOf(headerOf(response)['revision']) };
+function revisionOf(response: JsonFields): { readonly revision: number } {
+  return { revision: asNumber(headerOf(response)['revision']) };
 }
 
-function parseObjects(namespace: string, range: Fields): readonly Stored[] {
-  return recordsOf(range['kvs']).map((pair) => storedOf(namespace, pair));
+function parseObjects(namespace: string, range: JsonFields): readonly StoredObject[] {
+  return asRecords(range['kvs']).map((pair) => parseStoredObject(namespace, pair));
 }
 
-export function storedOf(namespace: string, { key, value, mod_revision, lease }: Fields): Stored {
+export function parseStoredObject(
+  namespace: string,
+  { key, value, mod_revision, lease }: JsonFields,
+): StoredObject {
   return {
     name: fromBase64(key).slice(namespace.length + 1),
-    mod: numberOf(mod_revision),
+    mod: asNumber(mod_revision),
     value: decodeValue(fromBase64(value)),
     ...(typeof lease === 'string' && lease !== '0' ? { lease } : {}),
   };

@@ -1,28 +1,28 @@
 import { randomUUID } from 'node:crypto';
-import type { Place } from '../../relay/tcp.ts';
-import { OWN_NAME, type Tunables } from '../../sql/settings.ts';
+import type { TcpAddress } from '../../relay/tcp.ts';
+import { DEFAULT_LOGIN_NAME, type SqlSettings } from '../../sql/settings.ts';
 import { SERVER_OPTIONS } from '../launch.ts';
 import { POSTGRES_WIRE } from '../wire.ts';
-import type { Network } from './network.ts';
+import type { PatroniNetwork } from './network.ts';
 
 export interface PatroniNode {
   readonly node: string;
-  readonly network: Network;
-  readonly config: Tunables;
+  readonly network: PatroniNetwork;
+  readonly config: SqlSettings;
 }
 
 /** Runs once, on the first primary. The clients' user may see which timeline a standby receives. */
 export const SETUP_SQL: string = `
-CREATE ROLE ${OWN_NAME} LOGIN IN ROLE pg_read_all_stats;
-CREATE DATABASE ${OWN_NAME} OWNER ${OWN_NAME} CONNECTION LIMIT 0;
-\\connect ${OWN_NAME}
-SET ROLE ${OWN_NAME};
+CREATE ROLE ${DEFAULT_LOGIN_NAME} LOGIN IN ROLE pg_read_all_stats;
+CREATE DATABASE ${DEFAULT_LOGIN_NAME} OWNER ${DEFAULT_LOGIN_NAME} CONNECTION LIMIT 0;
+\\connect ${DEFAULT_LOGIN_NAME}
+SET ROLE ${DEFAULT_LOGIN_NAME};
 ${POSTGRES_WIRE.createTable};
-ALTER DATABASE ${OWN_NAME} CONNECTION LIMIT -1;
+ALTER DATABASE ${DEFAULT_LOGIN_NAME} CONNECTION LIMIT -1;
 `;
 
 /** Returns the duration of the primary's lease. */
-export function ttlSeconds(config: Tunables): number {
+export function ttlSeconds(config: SqlSettings): number {
   return Number.parseInt(config['ttl'] ?? '', 10);
 }
 
@@ -31,13 +31,13 @@ export function patroniConfig({ node, network, config }: PatroniNode, folder: st
   const pem = `${folder}/key.pem`;
   const login = { sslmode: 'verify-ca', sslcert: pem, sslkey: pem, sslrootcert: pem };
   return {
-    scope: OWN_NAME,
+    scope: DEFAULT_LOGIN_NAME,
     name: node,
     restapi: {
       listen: formatAddress(network.restApi),
       connect_address: formatAddress(network.announced),
       // Nodes only read each other's state, so a random password locks the write endpoints.
-      authentication: { username: OWN_NAME, password: randomUUID() },
+      authentication: { username: DEFAULT_LOGIN_NAME, password: randomUUID() },
     },
     etcd3: {
       hosts: [formatAddress(network.etcdClients)],
@@ -65,7 +65,7 @@ export function patroniConfig({ node, network, config }: PatroniNode, folder: st
         replication: { username: 'postgres', ...login },
       },
       pg_hba: [
-        `host ${OWN_NAME} ${OWN_NAME} all trust`,
+        `host ${DEFAULT_LOGIN_NAME} ${DEFAULT_LOGIN_NAME} all trust`,
         'hostssl all,replication postgres all cert',
       ],
       basebackup: { checkpoint: 'fast' },
@@ -75,7 +75,7 @@ export function patroniConfig({ node, network, config }: PatroniNode, folder: st
 }
 
 /** Returns the cluster-wide configuration that Patroni stores in etcd. */
-function sharedConfig(config: Tunables): object {
+function sharedConfig(config: SqlSettings): object {
   const ttl = ttlSeconds(config);
   const isSync = config['replication'] === 'sync';
   return {
@@ -120,6 +120,6 @@ export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record
   };
 }
 
-function formatAddress({ host, port }: Place): string {
+function formatAddress({ host, port }: TcpAddress): string {
   return `${host}:${port}`;
 }

@@ -1,11 +1,11 @@
 import type { Weakness } from '../../../contracts/anomaly.ts';
 import type { NodeStatus, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import type { Tunables } from '../../sql/settings.ts';
+import type { SqlSettings } from '../../sql/settings.ts';
 import { AFTER_LOST_COMMITS, type Deployment, sqlTarget } from '../../sql/target.ts';
 import type { Query } from '../../sql/wire.ts';
 import {
-  COMMON,
+  POSTGRES_DEFAULTS,
   durabilityWeaknesses,
   FATAL_PATTERNS,
   isStandby,
@@ -41,7 +41,10 @@ const STALE_COMPARISON: Weakness = {
   faults: ['pause', 'exec'],
 };
 
-function failoverWeaknesses({ replication }: Tunables, { model }: Deployment): readonly Weakness[] {
+function failoverWeaknesses(
+  { replication }: SqlSettings,
+  { model }: Deployment,
+): readonly Weakness[] {
   if (replication === 'async') return [ASYNC_FAILOVER];
   return model === 'cas-register' ? [SYNC_FAILOVER, STALE_COMPARISON] : [SYNC_FAILOVER];
 }
@@ -49,13 +52,13 @@ function failoverWeaknesses({ replication }: Tunables, { model }: Deployment): r
 /** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
 export function makePatroniTarget(): Target {
   return sqlTarget({
-    ...COMMON,
+    ...POSTGRES_DEFAULTS,
     name: 'patroni',
     portDefault: 5432,
     readModes: ['primary'],
     choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
     documented: (config, deployment) => ({
-      ...COMMON.documented(config, deployment),
+      ...POSTGRES_DEFAULTS.documented(config, deployment),
       weaker: {
         allows: ['stale-read'],
         note: 'a deposed primary serves reads until Patroni stops it',
@@ -72,13 +75,13 @@ export function makePatroniTarget(): Target {
     },
     async readVersion(query) {
       const { value } = await query(`SELECT current_setting('${VERSION_SETTING}', true)`);
-      return `${value ?? 'of unknown version'} with PostgreSQL ${await COMMON.readVersion(query)}`;
+      return `${value ?? 'of unknown version'} with PostgreSQL ${await POSTGRES_DEFAULTS.readVersion(query)}`;
     },
     readSettings: readDurability,
     // Even a synchronous commit waits for only one standby, not for a majority.
     answersAlone: () => true,
     // A new etcd leader renews all leases, so the primary's lease may last twice its TTL.
-    failover: { status: statusOf, timeoutNs: (config) => 2 * ttlSeconds(config) * SECOND },
+    failover: { status: readPatroniStatus, timeoutNs: (config) => 2 * ttlSeconds(config) * SECOND },
     remarks: (config) => [
       'failover and recovery are slow: for faults that target the leader, pass ' +
         `--nemesis-interval ${3 * ttlSeconds(config)}s`,
@@ -90,7 +93,7 @@ export function makePatroniTarget(): Target {
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */
-export async function statusOf(query: Query): Promise<NodeStatus> {
+export async function readPatroniStatus(query: Query): Promise<NodeStatus> {
   if (await isStandby(query)) {
     const { value } = await query(STREAMED_TIMELINE);
     if (value === 'hidden') throw new Error('the user needs the role pg_read_all_stats');

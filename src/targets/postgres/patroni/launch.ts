@@ -5,17 +5,17 @@ import type { LaunchRequest, LaunchSpec } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { requireServer } from '../../sql/program.ts';
-import type { Tunables } from '../../sql/settings.ts';
-import type { Programs } from '../launch.ts';
+import type { SqlSettings } from '../../sql/settings.ts';
+import type { PostgresPrograms } from '../launch.ts';
 import type { PatroniNode } from './config.ts';
-import { networkOf } from './network.ts';
+import { planNetwork } from './network.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** The argument of `wrapper.ts`. */
-export interface KeptPatroni extends PatroniNode {
+export interface PatroniLaunch extends PatroniNode {
   /** The programs in the packages' `usr/bin`. */
-  readonly programs: Programs;
+  readonly programs: PostgresPrograms;
   readonly dataDir: string;
 }
 
@@ -23,7 +23,7 @@ export interface KeptPatroni extends PatroniNode {
 const identities = new Map<string, string>();
 
 /** Returns the command of a node on this machine. */
-export function patroniNode(request: LaunchRequest, config: Tunables): LaunchSpec {
+export function patroniNode(request: LaunchRequest, config: SqlSettings): LaunchSpec {
   const { node, clusterId, dataDir, peers } = request;
   if (peers.length === 0) {
     throw usageError({
@@ -33,12 +33,12 @@ export function patroniNode(request: LaunchRequest, config: Tunables): LaunchSpe
       fix: 'pass --nodes 3, or test one server with --target postgres',
     });
   }
-  const network = networkOf(request);
+  const network = planNetwork(request);
   const { file, env, root } = requireServer('patroni', request.version);
   const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
   const cluster = JSON.stringify([clusterId, network.etcdHosts]);
   if (!identities.has(cluster)) identities.set(cluster, newIdentity(programs, network.etcdHosts));
-  const launch: KeptPatroni = { node, network, config, programs, dataDir: path.resolve(dataDir) };
+  const launch: PatroniLaunch = { node, network, config, programs, dataDir: path.resolve(dataDir) };
   return {
     command: process.execPath,
     args: [WRAPPER_PATH, JSON.stringify(launch)],
@@ -49,7 +49,7 @@ export function patroniNode(request: LaunchRequest, config: Tunables): LaunchSpe
 }
 
 /** Creates the certificate that guards etcd and the superuser, which can both run commands. */
-function newIdentity({ folder, env }: Programs, hosts: readonly string[]): string {
+function newIdentity({ folder, env }: PostgresPrograms, hosts: readonly string[]): string {
   const args = [
     'req -x509 -config /dev/null -subj /CN=postgres -days 365',
     '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout -',

@@ -3,30 +3,30 @@ import type { Server } from 'node:net';
 import type { LaunchRequest } from '../../../contracts/target.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { addressAt } from '../../relay/announced.ts';
-import { open, type Place, relay } from '../../relay/tcp.ts';
+import { open, type TcpAddress, relay } from '../../relay/tcp.ts';
 
 /**
  * The addresses of one node. All nodes advertise the same unused host, each with its own port. A
  * node connects to its `gateway` instead of that host, where the port selects the link. So a
  * connection that bypasses the gateway fails and cannot cross a partition. etcd uses SOCKS instead.
  */
-export interface Network {
-  readonly announced: Place;
+export interface PatroniNetwork {
+  readonly announced: TcpAddress;
   readonly gateway: string;
-  readonly routes: readonly { readonly port: number; readonly to: Place }[];
+  readonly routes: readonly { readonly port: number; readonly to: TcpAddress }[];
   /** The address at which connections arrive from a link. */
-  readonly behindLinks: Place;
-  readonly postgres: Place;
-  readonly restApi: Place;
-  readonly etcdClients: Place;
-  readonly etcdPeers: Place;
+  readonly behindLinks: TcpAddress;
+  readonly postgres: TcpAddress;
+  readonly restApi: TcpAddress;
+  readonly etcdClients: TcpAddress;
+  readonly etcdPeers: TcpAddress;
   readonly common: NonNullable<LaunchRequest['common']>;
   /** Every source or destination address of an etcd member's connections. */
   readonly etcdHosts: readonly string[];
 }
 
 /** @throws UserError (`usage`, GONG-E530) for a cluster without Gong's links */
-export function networkOf(request: LaunchRequest): Network {
+export function planNetwork(request: LaunchRequest): PatroniNetwork {
   const { node, common, host, clientPort, peerPort, peers } = request;
   if (common === undefined) {
     throw usageError({
@@ -60,8 +60,8 @@ export function networkOf(request: LaunchRequest): Network {
 }
 
 /** Routes a link's connections by their first byte: TLS to etcd, 0 to PostgreSQL, else to REST. */
-export function receive(
-  to: Pick<Network, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
+export function demultiplexLink(
+  to: Pick<PatroniNetwork, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
 ): Promise<Server> {
   return relay(to.behindLinks, async (socket) => {
     await once(socket, 'readable');

@@ -4,10 +4,10 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../../contracts/names.ts';
 import type { LaunchRequest } from '../../../contracts/target.ts';
-import { open, type Place } from '../../relay/tcp.ts';
+import { open, type TcpAddress } from '../../relay/tcp.ts';
 import { etcdEnvironment, patroniConfig } from './config.ts';
-import { makePatroniTarget, statusOf } from './index.ts';
-import { networkOf, receive } from './network.ts';
+import { makePatroniTarget, readPatroniStatus } from './index.ts';
+import { planNetwork, demultiplexLink } from './network.ts';
 
 const host = '127.0.0.1';
 const NODES = ['n1', 'n2', 'n3'].map((name) => nodeId(name));
@@ -44,8 +44,8 @@ function requestOf(name: string): LaunchRequest {
 }
 
 test("an advertised port routes to each caller's own link, and the advertised host is unused", () => {
-  const networks = NODES.map((node) => networkOf(requestOf(node)));
-  const { announced } = networkOf(requestOf('n3'));
+  const networks = NODES.map((node) => planNetwork(requestOf(node)));
+  const { announced } = planNetwork(requestOf('n3'));
   const reached = networks.map(({ routes }) => routes.find(({ port }) => port === announced.port));
   expect(reached.map((route) => route?.to.port)).toEqual([10_013, 10_023, 10_002]);
   const hosts = networks.flatMap(({ gateway, restApi }) => [gateway, restApi.host]);
@@ -57,7 +57,7 @@ test.each([
   ['postgres', '\0\0\0\x08'],
   ['rest', 'GET /patroni'],
 ])('a connection for %s is routed to that server with all of its bytes', async (name, bytes) => {
-  await using server = await receive({
+  await using server = await demultiplexLink({
     behindLinks: { host, port: 0 },
     etcdPeers: await echo('etcd'),
     postgres: await echo('postgres'),
@@ -69,7 +69,7 @@ test.each([
 
 test('Patroni uses only its own etcd member, and privileged access requires the certificate', () => {
   const config = { ...SETTINGS, replication: 'sync' };
-  const node = { node: 'n1', network: networkOf(requestOf('n1')), config };
+  const node = { node: 'n1', network: planNetwork(requestOf('n1')), config };
   expect(patroniConfig(node, '/private')).toMatchObject({
     etcd3: { use_proxies: true },
     watchdog: { mode: 'off' },
@@ -89,13 +89,13 @@ test.each([
   ['leader', ['false', '0000001A0000000000000004']],
   ['follower', ['true', '26']],
 ])('the term of a Patroni %s is its PostgreSQL timeline', async (role, responses) => {
-  const status = await statusOf(async () => ({ value: responses.shift(), matched: 1 }));
+  const status = await readPatroniStatus(async () => ({ value: responses.shift(), matched: 1 }));
   expect(status).toEqual({ role, term: 26 });
 });
 
 test('a standby that does not stream yet has no term', async () => {
   const responses = ['true'];
-  const status = await statusOf(async () => ({ value: responses.shift(), matched: 0 }));
+  const status = await readPatroniStatus(async () => ({ value: responses.shift(), matched: 0 }));
   expect(status).toEqual({ role: 'follower' });
 });
 
@@ -110,12 +110,12 @@ test('the Patroni target rejects a single node and a cluster without link proxie
   );
 });
 
-function serverAddress(server: Server): Place {
+function serverAddress(server: Server): TcpAddress {
   return { host, port: (server.address() as AddressInfo).port };
 }
 
 /** Starts a server that sends its name and then echoes its input. */
-async function echo(name: string): Promise<Place> {
+async function echo(name: string): Promise<TcpAddress> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.write(name);
     socket.pipe(socket);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { present } from '../../../dev/testing/present.ts';
-import { STARTER, VERSION_SETTING } from './starter.ts';
+import { START_SCRIPT, VERSION_SETTING } from './starter.ts';
 
 const readPem = (name: string): string =>
   readFileSync(new URL(`../../../raft/node/testdata/tls/${name}`, import.meta.url), 'utf8');
@@ -30,7 +30,7 @@ test.runIf(await present('python'))(
     using folder = mkdtempDisposableSync(join(tmpdir(), 'gong-starter-'));
     mkdirSync(join(folder.path, 'patroni'));
     const files = {
-      'start.py': STARTER,
+      'start.py': START_SCRIPT,
       'key.pem': identity.key + identity.cert,
       'cert.pem': readPem('ca.pem'),
       'patroni.json': JSON.stringify({ etcd3: { hosts }, postgresql: { parameters: {} } }),

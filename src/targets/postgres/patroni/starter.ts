@@ -5,7 +5,7 @@ export const VERSION_SETTING = 'gong.patroni_version';
  * The script that runs etcd and Patroni: `python3 start.py HOME ANNOUNCED_HOST`. It is Python
  * because it patches Patroni's process. Patroni's helper that starts PostgreSQL imports it too.
  */
-export const STARTER: string = `
+export const START_SCRIPT: string = `
 import ctypes, http.client, json, os, signal, socket, ssl, sys, time
 
 # PostgreSQL stays in the node's process group, so that kill and pause reach it.

@@ -2,23 +2,23 @@
 import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { open, relay } from '../../relay/tcp.ts';
-import { Steps } from '../../sql/steps.ts';
-import { accessFor, removeAtEnd } from '../other-user.ts';
+import { ProgramRunner } from '../../sql/steps.ts';
+import { prepareUserAccess, removeOnExit } from '../other-user.ts';
 import { releaseSharedMemory } from '../shared-memory.ts';
 import { etcdEnvironment, patroniConfig, SETUP_SQL } from './config.ts';
-import type { KeptPatroni } from './launch.ts';
-import { receive } from './network.ts';
-import { STARTER } from './starter.ts';
+import type { PatroniLaunch } from './launch.ts';
+import { demultiplexLink } from './network.ts';
+import { START_SCRIPT } from './starter.ts';
 
 // Gong generated this argument, so it needs no validation.
-const launch = JSON.parse(process.argv[2] ?? '') as KeptPatroni;
+const launch = JSON.parse(process.argv[2] ?? '') as PatroniLaunch;
 const { network } = launch;
 const home = path.join(launch.dataDir, 'patroni');
 mkdirSync(home, { recursive: true });
-const access = await accessFor('nobody', launch.programs, home);
+const access = await prepareUserAccess('nobody', launch.programs, home);
 const folder = await createPrivateDirectory();
 const usr = path.dirname(access.programs.folder);
-const steps = new Steps({
+const steps = new ProgramRunner({
   ...access.options,
   cwd: folder,
   // Nothing is inherited: PATRONI_*, ETCD_* and PG* are meant for the user's own servers.
@@ -38,10 +38,10 @@ const steps = new Steps({
   },
   stopSignal: 'SIGTERM',
 });
-// Kill the whole group, because `Steps` kills only its child and the servers are grandchildren.
+// Kill the whole group, because `ProgramRunner` kills only its child and the servers are grandchildren.
 process.stdin.on('close', () => process.kill(-process.pid, 'SIGKILL'));
 
-await receive(network);
+await demultiplexLink(network);
 for (const { port, to } of network.routes) {
   await relay({ host: network.gateway, port }, () => open(to));
 }
@@ -58,7 +58,7 @@ process.exit(
 /** Creates a directory for secrets outside the data directory, which a run may archive. */
 async function createPrivateDirectory(): Promise<string> {
   const made = mkdtempSync('/tmp/gong-patroni-');
-  await removeAtEnd(made);
+  await removeOnExit(made);
   const identity = process.env['GONG_PATRONI_KEY'] ?? '';
   const files = {
     'key.pem': identity,
@@ -66,7 +66,7 @@ async function createPrivateDirectory(): Promise<string> {
     'cert.pem': identity.slice(identity.indexOf('-----BEGIN CERTIFICATE')),
     'patroni.json': JSON.stringify(patroniConfig(launch, made)),
     'setup.sql': SETUP_SQL,
-    'start.py': STARTER,
+    'start.py': START_SCRIPT,
   };
   const { uid = -1, gid = -1 } = access.options;
   for (const [name, text] of Object.entries(files)) {

@@ -5,7 +5,7 @@ import { nodeId } from '../../../contracts/names.ts';
 import type { Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { present } from '../../../dev/testing/present.ts';
-import { startAnswering } from '../../testing/rude-server.ts';
+import { startScriptedRawServer } from '../../testing/raw-server.ts';
 import { startCluster, untilServing } from '../testing/cluster.ts';
 import { makeRedlockTarget } from './index.ts';
 
@@ -26,8 +26,8 @@ function clientOf(target: Target, url: string) {
   return (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 120 * SECOND);
 }
 
-async function startScriptedServer(...responses: Parameters<typeof startAnswering>[0]) {
-  const server = await startAnswering(responses);
+async function startScriptedServer(...responses: Parameters<typeof startScriptedRawServer>[0]) {
+  const server = await startScriptedRawServer(responses);
   onTestFinished(() => server[Symbol.asyncDispose]());
   return { server, invoke: clientOf(makeRedlockTarget([server.url]), server.url) };
 }

@@ -2,7 +2,7 @@ import type Redlock from 'redlock';
 import type { Json } from '../../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import { Connection, countdown } from '../connection.ts';
-import { isRefusal, type Reply } from '../reply.ts';
+import { isErrorReply, type Reply } from '../reply.ts';
 
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
 const NO_EXPIRY_MS = 30 * 24 * 3_600_000;
@@ -56,7 +56,7 @@ export class LockClient implements Client {
     if (leaseMs !== null && !(await tryExtend(attempt, lock, Number(leaseMs)))) {
       return { type: 'ok', value, applied: false };
     }
-    this.#grants.keep(key, lock, Number(token));
+    this.#grants.store(key, lock, Number(token));
     return { type: 'ok', value };
   }
 
@@ -66,7 +66,7 @@ export class LockClient implements Client {
 
   async #acquire({ redlock, servers, key, value }: LockOperation): Promise<Completion> {
     const lock = await redlock.lock(key, Number(value ?? NO_EXPIRY_MS)).catch(ignoreLockError);
-    if (lock !== undefined) return { type: 'ok', value: this.#grants.keep(key, lock) };
+    if (lock !== undefined) return { type: 'ok', value: this.#grants.store(key, lock) };
     const responses = servers.filter(({ first }) => typeof first === 'number').length;
     if (responses > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
@@ -138,7 +138,7 @@ class ScriptServer implements Redlock.CompatibleRedisClient {
   async #run(command: ScriptArgs, callback?: Callback): Promise<void> {
     const sent = await this.#connection.exchange(command.map(String), this.#timeoutNs());
     const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
-    const error = isRefusal(reply) ? new Error(reply.refusal) : null;
+    const error = isErrorReply(reply) ? new Error(reply.refusal) : null;
     // After NOSCRIPT, the library sends the full script.
     if (error?.message.startsWith('NOSCRIPT') !== true) this.first ??= error ?? reply;
     callback?.(error, error === null ? reply : null);
@@ -154,7 +154,7 @@ export class Grants {
   #last = 0;
 
   /** Stores a lock, by default under a new token, and returns the token. */
-  keep(key: string, lock: Redlock.Lock, token: number = ++this.#last): number {
+  store(key: string, lock: Redlock.Lock, token: number = ++this.#last): number {
     const held = this.#byKey.get(key) ?? new Map<number, Redlock.Lock>();
     this.#byKey.set(key, held.set(token, lock));
     return token;

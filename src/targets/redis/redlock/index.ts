@@ -6,7 +6,7 @@ import type {
   Target,
 } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
-import { FATAL_PATTERNS, onThisMachine, redisNode } from '../launch.ts';
+import { FATAL_PATTERNS, localOptions, redisNode } from '../launch.ts';
 import { Prober } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
@@ -33,7 +33,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     launch(request) {
       const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
       others.set(`http://${request.host}:${request.clientPort}`, links);
-      return redisNode(request, onThisMachine('redis', request), 'redlock');
+      return redisNode(request, localOptions('redis', request), 'redlock');
     },
     resolveSettings: redisSettings('redlock').resolve,
     async probe(url, timeoutNs) {

@@ -3,24 +3,24 @@ import {
   errorRateOf,
   type ErrorKind,
   type OperationCounts,
-  Tally,
+  OperationCounter,
 } from '../../../../analysis/statistics/operation-counts.ts';
-import type { Figures } from '../figures.ts';
+import type { Measurement } from '../measurement.ts';
 import { TIMEOUT_NS } from '../ledger.ts';
 
-export const NONE: OperationCounts = new Tally(TIMEOUT_NS).counts();
+export const EMPTY_COUNTS: OperationCounts = new OperationCounter(TIMEOUT_NS).counts();
 
 /** The counts of 1000 operations, of which `count` ended with the same error. */
-export function withErrors(count: number, error: Partial<ErrorKind> = {}): Partial<Figures> {
-  const tally = new Tally(TIMEOUT_NS);
-  tally.add({ ...NONE, succeeded: 1000 - count });
+export function withErrors(count: number, error: Partial<ErrorKind> = {}): Partial<Measurement> {
+  const tally = new OperationCounter(TIMEOUT_NS);
+  tally.add({ ...EMPTY_COUNTS, succeeded: 1000 - count });
   tally.recordErrors({ outcome: 'failed', kind: 'HTTP 503', count, maxNs: 1e6, ...error });
   const counts = tally.counts();
   return { ...counts, errors: count, errorRate: errorRateOf(counts) };
 }
 
 /** Returns a measurement of 1000 operations per second at 1 ms each, with the given overrides. */
-export function figuresWith(change: Partial<Figures> = {}, latencyNs = 1e6): Figures {
+export function makeMeasurement(change: Partial<Measurement> = {}, latencyNs = 1e6): Measurement {
   const latency = new LatencyHistogram();
   latency.record(latencyNs);
   const used = { cores: 0.5, busiestThread: 0.4, memoryBytes: 2 ** 20 };
@@ -32,13 +32,13 @@ export function figuresWith(change: Partial<Figures> = {}, latencyNs = 1e6): Fig
     perSecond: 1000,
     latency: latency.summary(),
     histogram: latency.encode(),
-    ...NONE,
+    ...EMPTY_COUNTS,
     started: 1000,
     succeeded: 1000,
     errors: 0,
     errorRate: 0,
     slowErrorTimeShare: 0,
-    leadIn: NONE,
+    leadIn: EMPTY_COUNTS,
     ceiling: null,
     writesPerSync: 4,
     ceilingPerSecond: 2000,

@@ -1,0 +1,135 @@
+import type { Operation } from '../history/history.ts';
+import { kubernetes } from '../models/kubernetes/index.ts';
+import type { Model } from '../models/model.ts';
+import { show } from '../models/register.ts';
+import { Table } from '../history/table.ts';
+import type { Counterexample, Stuck } from '../verdict.ts';
+import { describePriorState, formatKeySuffix, Phrases, type Source } from './phrases.ts';
+import { explainRevisionViolation } from './explanations/revision.ts';
+import type { StaleRead } from './stale-read.ts';
+import { explainStructureViolation } from './explanations/structure.ts';
+import { explainRegisterViolation } from './explanations/value.ts';
+import { WholeHistory } from './whole-history.ts';
+
+/** The maximum number of operations that the generic explanation lists. */
+const LISTED_OPERATIONS_MAX = 6;
+
+/**
+ * A counterexample, prepared for explanation. Strong operations keep their recorded outcomes, and
+ * weak ones have unknown outcomes. All lists are in invocation order.
+ */
+export interface ExplanationContext {
+  readonly model: Model;
+  /** The strong operations, excluding synthetic ones. */
+  readonly strong: readonly Operation[];
+  /** All operations, including weak and synthetic ones. */
+  readonly all: readonly Operation[];
+  /** The strong synthetic operations, which the checker added to establish a state. */
+  readonly synthetic: readonly Operation[];
+  /** The state before the first operation, if the counterexample starts mid-history. */
+  readonly before: Counterexample['before'];
+  readonly whole: WholeHistory;
+  readonly phrases: Phrases;
+}
+
+/**
+ * Explains in one sentence why the history of an object is not linearizable. The operations of the
+ * counterexample imply every clause, and the clauses together allow no legal order. Universal
+ * claims ("no write of 4 had been invoked") are checked against the whole history. Without a
+ * counterexample, the explanation states where the history stops being linearizable.
+ *
+ * @param table - the whole history of the object. Defaults to the counterexample's operations.
+ */
+export function sentenceOf(
+  counterexample: Counterexample | undefined,
+  stuck: Stuck,
+  model: Model,
+  table?: Table,
+): string {
+  const phrases = new Phrases(table?.columns);
+  if (model === kubernetes && table !== undefined) {
+    const explanation = explainRevisionViolation(table, counterexample, phrases);
+    if (explanation !== undefined) return explanation;
+  }
+  if (counterexample === undefined) return explainFirstViolation(stuck, model, phrases);
+  const { operations } = counterexample;
+  const known = table ?? Table.of(operations.map((each) => each.operation));
+  const context: ExplanationContext = {
+    model,
+    strong: operations
+      .filter(({ isWeak, isOwn }) => !isWeak && !isOwn)
+      .map((each) => each.operation),
+    all: operations.map((each) => each.operation),
+    synthetic: operations
+      .filter(({ isOwn, isWeak }) => isOwn && !isWeak)
+      .map((each) => each.operation),
+    before: counterexample.before,
+    whole: new WholeHistory(known, model),
+    phrases,
+  };
+  return (
+    explainRegisterViolation(context) ??
+    explainStructureViolation(context) ??
+    explainGenerically(context)
+  );
+}
+
+/**
+ * Explains a stale read: `read of key k17 by process 4 at 31.207 s on n2 returned 3, but 5 had been
+ * acknowledged at 31.180 s by process 2 on n3 (27.0 ms earlier)`.
+ *
+ * @param source - the history of the read, which supplies process names and the time format
+ */
+export function staleSentence(stale: StaleRead, source?: Source): string {
+  const { read, value, overwrittenBy, newerValue } = stale;
+  const phrases = new Phrases(source);
+  const returned = value === null ? 'found no value' : `returned ${show(value)}`;
+  const newer = newerValue === null ? 'a deletion' : show(newerValue);
+  return (
+    `${phrases.named(read)} ${returned}, but ${newer} had been acknowledged ` +
+    `${phrases.completedBy(overwrittenBy)}${phrases.earlier(overwrittenBy, read)}`
+  );
+}
+
+/** Returns the fallback explanation, which lists the operations that have no legal order. */
+function explainGenerically({
+  model,
+  strong,
+  all,
+  synthetic,
+  before,
+  phrases,
+}: ExplanationContext): string {
+  const key = all[0] === undefined ? '' : formatKeySuffix(all[0]);
+  const strongIds = new Set([...strong, ...synthetic].map(({ id }) => id));
+  const weak = all.filter(({ id }) => !strongIds.has(id)).length;
+  const listed = strong.slice(0, LISTED_OPERATIONS_MAX).map((each) => {
+    // An operation that establishes the initial state belongs to no process.
+    const by = each.id < 0 ? '' : ` by ${phrases.process(each.process)}`;
+    return `${model.describe({ ...each, key: undefined })}${by} (${phrases.span(each)})`;
+  });
+  const more = strong.length - listed.length;
+  const rest = more > 0 ? `, and ${more} more` : '';
+  const from = before === undefined ? '' : `; ${describePriorState(before.state, model, phrases)}`;
+
+  const others =
+    weak === 0
+      ? ''
+      : `; this holds regardless of whether and when ${weak} other ` +
+        `operation${weak === 1 ? '' : 's'} took effect`;
+  const what = strong.length === 1 ? 'this operation' : `these ${strong.length} operations`;
+  return `${what}${key} cannot be linearized: ${listed.join(', ')}${rest}${from}${others}`;
+}
+
+function explainFirstViolation(stuck: Stuck, model: Model, phrases: Phrases): string {
+  const { operation } = stuck;
+  const what = `${phrases.named(operation)} ${phrases.result(operation)}`;
+  if (!stuck.isExact) {
+    return `${what}: the history up to this completion is not linearizable, but the first violation may be earlier`;
+  }
+  const note = stuck.note === undefined ? '' : `: ${stuck.note}`;
+  const claim = `${what}${note}; this operation cannot be linearized, although the history before its completion is linearizable`;
+  // The budget may have run out before a legal order of the prefix was found.
+  if (stuck.placed === 0 && stuck.rejection === undefined) return claim;
+  return `${claim} (one legal order ends in state ${phrases.ofModel(model.describeState(stuck.state), model)})`;
+}

@@ -1,0 +1,27 @@
+import { defined } from '../../assert.ts';
+import { explain } from '../../models/kubernetes/violation.ts';
+import { extractFacts } from '../../models/kubernetes/facts.ts';
+import { findRuleViolations } from '../../models/kubernetes/ledger.ts';
+import type { Table } from '../../history/table.ts';
+import type { Counterexample } from '../../verdict.ts';
+import type { Phrases } from '../phrases.ts';
+
+/** Checking the rules takes quadratic time, so a longer history needs a counterexample. */
+const OPERATIONS_MAX = 2_000;
+
+/** Explains the `kubernetes` rule that the counterexample, or else the history, violates. */
+export function explainRevisionViolation(
+  table: Table,
+  counterexample: Counterexample | undefined,
+  phrases: Phrases,
+): string | undefined {
+  if (counterexample === undefined && table.size > OPERATIONS_MAX) return undefined;
+  const all = table.operations().map(extractFacts);
+  const checked = counterexample?.operations.map(({ operation }) => extractFacts(operation)) ?? all;
+  const breach = findRuleViolations(checked, all).find((found) => found !== undefined);
+  if (breach === undefined) return undefined;
+  return explain(breach, (operation) => {
+    const found = checked.find((one) => one === operation);
+    return phrases.named(defined(found, 'an operation of the rule violation').call);
+  });
+}

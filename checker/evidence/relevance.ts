@@ -1,0 +1,124 @@
+import { inferAccountInvariants } from '../engines/totals.ts';
+import { canonicalJson } from '../history/json.ts';
+import type { Model } from '../models/model.ts';
+import { parseMicroOperations, multiRegister } from '../models/multi-register.ts';
+import { txnKv } from '../models/txn-kv.ts';
+import { Cursor, type Table } from '../history/table.ts';
+
+/** The insert and remove functions of each container. A removal returns null if it is empty. */
+export const CONTAINERS: Partial<Record<string, { readonly put: string; readonly take: string }>> =
+  {
+    queue: { put: 'enqueue', take: 'dequeue' },
+    bag: { put: 'enqueue', take: 'dequeue' },
+    stack: { put: 'push', take: 'pop' },
+  };
+
+/** The insert and read-all functions of each grow-only collection. */
+export const COLLECTIONS: Partial<Record<string, { readonly put: string; readonly read: string }>> =
+  {
+    set: { put: 'add', read: 'read' },
+    list: { put: 'append', read: 'read' },
+  };
+
+/**
+ * Returns the weak mutations that can affect an order of the strong operations. A weak operation
+ * has an unknown outcome, and a strong one has its recorded outcome. The other weak mutations can
+ * be omitted:
+ *
+ * - *Set, list*: a weak insertion of a value that no strong read returned follows all strong reads
+ *   in a legal order, so removing it changes none of them.
+ * - *Queue, bag, stack*: remove a weak insertion of a value that no strong operation took, together
+ *   with any weak take of that copy. The other values keep their order, and the container is still
+ *   empty where it was. If no value can then be inserted more often than strong operations take it,
+ *   a legal order leaves no value for weak takes, so those can be omitted too.
+ * - *Multi-register*: if a weak mutation writes no value that a strong operation read from the same
+ *   register, nothing reads its registers before their next write, so the order stays legal without
+ *   it.
+ * - *Ids*: the id of a weak operation is unknown, so it conflicts with no other.
+ * - Other objects: all weak mutations are relevant.
+ *
+ * @param strong - ascending rows
+ * @param weak - ascending rows of weak mutations
+ */
+export function findRelevantMutations(
+  table: Table,
+  model: Model,
+  strong: readonly number[],
+  weak: number[],
+): number[] {
+  const structure = model.structure ?? '';
+  const collection = COLLECTIONS[structure];
+  if (collection !== undefined) return relevantToCollection(table, strong, weak);
+  if (structure === 'ids') return [];
+  if (model.name === multiRegister.name) return relevantToRegisters(table, strong, weak);
+  const container = CONTAINERS[structure];
+  if (container !== undefined) return relevantToContainer(table, strong, weak, container.put);
+  return weak;
+}
+
+/**
+ * Returns the relevant weak mutations that insert what strong operations took or read. For accounts
+ * and counters that is all of them, because a claim about a total involves every update.
+ */
+export function findRelevantProducers(
+  table: Table,
+  model: Model,
+  relevant: readonly number[],
+): readonly number[] {
+  if (model.name === txnKv.name) {
+    const cursor = new Cursor(table.columns);
+    const accounts = inferAccountInvariants(relevant.values().map((row) => cursor.at(row)));
+    return accounts === undefined ? [] : relevant;
+  }
+  const structure = model.structure ?? '';
+  if (structure === 'counter' || structure === 'grow-counter') return relevant;
+  const put = (CONTAINERS[structure] ?? COLLECTIONS[structure])?.put;
+  const { f, functions } = table.columns;
+  return relevant.filter((row) => functions[f[row] as number] === put);
+}
+
+function relevantToCollection(table: Table, strong: readonly number[], weak: number[]): number[] {
+  const { output, input, values } = table.columns;
+  const seen = new Set<number>();
+  for (const row of strong) {
+    for (const element of values.elements(output[row] as number) ?? []) seen.add(element);
+  }
+  return weak.filter((row) => seen.has(input[row] as number));
+}
+
+function relevantToRegisters(table: Table, strong: readonly number[], weak: number[]): number[] {
+  const cursor = new Cursor(table.columns);
+  const registers = (row: number, isWrite: boolean): readonly string[] =>
+    parseMicroOperations(cursor.at(row))
+      .filter((micro) => micro.isWrite === isWrite)
+      .map(({ key, value }) => canonicalJson([key, value]));
+  const read = new Set(strong.flatMap((row) => registers(row, false)));
+  return weak.filter((row) => registers(row, true).some((written) => read.has(written)));
+}
+
+function relevantToContainer(
+  table: Table,
+  strong: readonly number[],
+  weak: number[],
+  put: string,
+): number[] {
+  const { output, input, f, functions } = table.columns;
+  const puts = functions.indexOf(put);
+  // For each value: the number of strong takes minus the number of possible insertions.
+  const balance = new Map<number, number>();
+  const add = (value: number, change: number): void => {
+    balance.set(value, (balance.get(value) ?? 0) + change);
+  };
+  const taken = new Set<number>();
+  for (const row of strong) {
+    if (f[row] === puts) add(input[row] as number, -1);
+    else {
+      taken.add(output[row] as number);
+      add(output[row] as number, 1);
+    }
+  }
+  const retained = weak.filter((row) => f[row] !== puts || taken.has(input[row] as number));
+  for (const row of retained) if (f[row] === puts) add(input[row] as number, -1);
+  for (const count of balance.values()) if (count < 0) return retained;
+  return retained.filter((row) => f[row] === puts);
+}

@@ -1,0 +1,163 @@
+import type { NotLinearizable } from '../engines/decision.ts';
+import type { Slice } from '../engines/run.ts';
+import type { Json } from '../history/history.ts';
+import { sameJson } from '../history/json.ts';
+import { kubernetes } from '../models/kubernetes/index.ts';
+import type { Model } from '../models/model.ts';
+import type { Table } from '../history/table.ts';
+import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
+import type { Cut } from './configurations.ts';
+import { StateGraph } from './state-graph.ts';
+import type { WorkBudget } from './work-budget.ts';
+import type { StaleRead } from './stale-read.ts';
+import { traceCuts } from './trace-cuts.ts';
+import { WeakenedHistory } from './weakening.ts';
+
+/**
+ * The numbers of final events that are searched for cuts (points where the state is certain). Small
+ * windows come first, because late cuts give smaller counterexamples.
+ */
+const CUT_SEARCH_WINDOWS = [256, 2_048, 16_384, Infinity] as const;
+/** The share of the remaining work budget that the search for cuts may use. */
+const CUTS_SHARE = 0.4;
+/** A cut with the preferred state is tried first if it is fewer than this many events away. */
+const NEARBY_CUT_EVENTS = 200;
+
+/** The known facts about a violation, which guide the search for a counterexample. */
+export interface ViolationFacts extends Pick<NotLinearizable, 'conflict'> {
+  /** The rank of a completion that ends a non-linearizable prefix. */
+  readonly byRank: number;
+  /** The stale read, if the violation is one. */
+  readonly stale: StaleRead | undefined;
+  /** The state that the failing operation requires. A cut with this state is the most useful. */
+  readonly wanted: Json | undefined;
+}
+
+/** A starting point for minimization: an illegal history and its candidate operations. */
+export interface StartingPoint {
+  readonly weakening: WeakenedHistory;
+  /** The rows of the operations that may keep their outcomes, in order of preference. */
+  readonly pool: number[];
+  /** True if the pool is known to refute the history. Otherwise that must be checked first. */
+  readonly isKnown: boolean;
+  /**
+   * Present only if the history starts at a cut: the state there, and the ids of the synthetic
+   * operations that establish it.
+   */
+  readonly before?: {
+    readonly state: Json;
+    /** The position of the last event before the cut. */
+    readonly position: number;
+    readonly syntheticIds: ReadonlySet<number>;
+  };
+}
+
+/** A strategy that finds starting points for minimization. */
+export type StartingPointStrategy = (
+  effort: WorkBudget,
+) => Generator<Slice, Iterable<StartingPoint>>;
+
+/**
+ * Returns the strategies for finding starting points, from the cheapest to the fallback:
+ *
+ * - The operations around a stale read.
+ * - The conflict that the engine reported.
+ * - The history after a cut. This helps if values repeat: any write of a value may then explain a
+ *   read of it, so a counterexample from the start of the history would keep almost everything.
+ * - All completed operations.
+ */
+export function listStrategies(
+  table: Table,
+  model: Model,
+  known: ViolationFacts,
+): readonly StartingPointStrategy[] {
+  const { conflict, stale, byRank } = known;
+  const states = new StateGraph(table, model);
+  const stages: StartingPointStrategy[] = [];
+  const fromWhole = (pool: (whole: WeakenedHistory) => number[], isKnown: boolean): void => {
+    stages.push(function* (effort) {
+      effort.spend(table.size);
+      yield 'running';
+      const weakening = new WeakenedHistory(table, model);
+      return [{ weakening, pool: pool(weakening), isKnown }];
+    });
+  };
+  if (stale !== undefined) fromWhole((whole) => rowsAroundStaleRead(whole, stale), false);
+  if (conflict !== undefined && conflict.length > 0) {
+    fromWhole(() => conflict.filter((row) => table.isCompleted(row)), false);
+  }
+  // A kubernetes state contains all earlier operations, so a cut would summarize nothing.
+  for (const window of model === kubernetes ? [] : CUT_SEARCH_WINDOWS) {
+    const first = Math.max(0, byRank + 1 - window);
+    stages.push(function* (effort) {
+      const range = { first, last: byRank };
+      const found = yield* traceCuts(table, states, range, effort.subBudget(CUTS_SHARE));
+      return startingPointsAfterCuts(found, table, model, known);
+    });
+    if (first === 0) break;
+  }
+  fromWhole(() => completedBy(table, byRank), true);
+  return stages;
+}
+
+/** Yields the history after each cut: nearby cuts with the preferred state, then the latest. */
+function* startingPointsAfterCuts(
+  cuts: readonly Cut[],
+  table: Table,
+  model: Model,
+  { byRank, wanted }: ViolationFacts,
+): Generator<StartingPoint> {
+  const isMatch = ({ rank, state }: Cut): boolean =>
+    wanted !== undefined && byRank - rank < NEARBY_CUT_EVENTS && sameJson(state, wanted);
+  const sorted = cuts
+    .filter(({ rank }) => rank <= byRank)
+    .toSorted((a, b) => Number(isMatch(b)) - Number(isMatch(a)) || b.rank - a.rank);
+  for (const cut of sorted) {
+    for (const begin of [suffixWithOverlappingWrite, suffixAfterCut]) {
+      const rest = begin(cut, table, model, byRank);
+      if (rest === undefined) continue;
+      const isOwn = (row: number): boolean => rest.syntheticIds.has(rest.table.id(row));
+      const rows = completedBy(rest.table, undefined).filter((row) => !rest.isWeak(row));
+      // Synthetic operations have the lowest preference.
+      const pool = [...rows.filter((row) => !isOwn(row)), ...rows.filter(isOwn)];
+      const position = positionOf(table, cut.rank - 1);
+      const before = { state: cut.state, position, syntheticIds: rest.syntheticIds };
+      yield { weakening: new WeakenedHistory(rest.table, model), pool, isKnown: false, before };
+    }
+  }
+}
+
+function positionOf(table: Table, rank: number): number {
+  const event = table.events[rank];
+  if (event === undefined) return -1;
+  const { invoke, return: returns } = table.columns;
+  return ((event & 1) === 1 ? returns : invoke)[event >>> 1] as number;
+}
+
+/** Returns the stale read, the overwriting mutation, and the value's writers and readers. */
+function rowsAroundStaleRead({ table, overwrites }: WeakenedHistory, stale: StaleRead): number[] {
+  const rows = [stale.read, stale.overwrittenBy].map(({ id }) => table.rowOf(id) ?? -1);
+  if (overwrites === undefined) return rows;
+  const value = table.columns.values.id(stale.value);
+  const { produces, requires } = overwrites;
+  const end = table.return[rows[0] as number] as number;
+  const around: number[] = [];
+  for (let row = 0; row < table.size && (table.invoke[row] as number) < end; row++) {
+    if (produces[row] !== value && requires[row] !== value) continue;
+    if ((table.return[row] as number) < end && !rows.includes(row)) around.push(row);
+  }
+  // Writes come first, because they explain the violation best.
+  around.sort((a, b) => Number(produces[b] === value) - Number(produces[a] === value) || a - b);
+  return [...rows, ...around];
+}
+
+/** Returns the operations that had completed by a rank, latest first. */
+function completedBy(table: Table, byRank: number | undefined): number[] {
+  const { events } = table;
+  const rows: number[] = [];
+  for (let rank = byRank ?? events.length - 1; rank >= 0; rank--) {
+    const event = events[rank] as number;
+    if ((event & 1) === 1) rows.push(event >>> 1);
+  }
+  return rows;
+}

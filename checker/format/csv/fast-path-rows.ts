@@ -1,0 +1,364 @@
+import { ACCEPTED, type ColumnPairing, type PairingResult } from '../../history/column-pairing.ts';
+import { IntegerColumn } from '../../history/growable-columns.ts';
+import type { Json } from '../../history/history.ts';
+import { ABSENT } from '../../history/table.ts';
+import { NULL, type Values } from '../../history/values.ts';
+import { parseCellName, parseCellValue } from './cells.ts';
+import type { TableLayout } from './csv-reader.ts';
+import { SUCCESS_FLAGS, type FieldName } from '../field-names.ts';
+import type { CsvPipeline } from '../formats.ts';
+import { NULLARY_FUNCTIONS, CONDITIONAL, READS } from '../functions.ts';
+import { isUnended } from '../timestamps.ts';
+import { UNKNOWN as NOT_TAKEN } from '../json/json-bytes.ts';
+import { INTEGER_PATTERN } from '../operations.ts';
+import { FastPathTimes, textAt } from './fast-path-times.ts';
+import { RowCells } from './row-cells.ts';
+import { parseBoolean } from './booleans.ts';
+
+const MINUS = 0x2d;
+const ZERO = 0x30;
+/** Marks a cell that only the general reader can interpret. It is larger than any id. */
+const UNKNOWN = 0x7fff_ffff;
+const NOT_CACHED = 0x7fff_fffe;
+/** Integers up to this length are exact. Longer ones go to the general reader. */
+const DIGITS_MAX = 15;
+
+const TYPES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
+const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
+
+/** Cached properties of a function name. */
+interface FunctionInfo {
+  /** The string id of the name. */
+  readonly id: number;
+  readonly isRead: boolean;
+  /** Whether the function takes no argument and returns its value in the response. */
+  readonly isNullary: boolean;
+  /** Whether a boolean response may indicate if the operation was applied. */
+  readonly isConditional: boolean;
+}
+
+/**
+ * The fast path for CSV rows with simple cells. It asks the general reader once for the meaning of
+ * each distinct name, and accepts a row only if the general reader would give the same result.
+ */
+export class FastPathRows {
+  readonly #pipeline: CsvPipeline;
+  readonly #pairing: ColumnPairing;
+  readonly #isNilKnown: boolean;
+  readonly #values: Values;
+  readonly #cells: RowCells;
+  readonly #times: FastPathTimes;
+  readonly #columns: ReturnType<typeof findColumnIndexes>;
+  readonly #functions: FunctionInfo[] = [];
+  /** Maps cells to indexes into `#functions`. */
+  readonly #f: CellCache;
+  /** Maps cells to indexes into `TYPES`. */
+  readonly #type: CellCache;
+  readonly #key: CellCache;
+  readonly #value: CellCache;
+  readonly #name: CellCache;
+  /** Maps cells to the value id of the process's number or name. */
+  readonly #process: CellCache;
+  /** Caches process numbers by name id. Cleared when a process is retired. */
+  readonly #processes = new Map<number, number>();
+  readonly #booleans: readonly number[];
+  /** Columns such as `success`. `isDenial` gives 1 for a cell that denies the success. */
+  readonly #flags: readonly { readonly column: number; readonly isDenial: CellCache }[];
+
+  /** @param isNilKnown - whether a read of nil means that the key was absent */
+  constructor(
+    { separator, columns, decimal }: TableLayout,
+    pipeline: CsvPipeline,
+    pairing: ColumnPairing,
+    isNilKnown: boolean,
+  ) {
+    const { operations } = pipeline;
+    this.#pipeline = pipeline;
+    this.#pairing = pairing;
+    this.#isNilKnown = isNilKnown;
+    this.#cells = new RowCells(separator, columns.length);
+    this.#times = new FastPathTimes(operations.instants, decimal);
+    this.#columns = findColumnIndexes(columns);
+    const values = this.#columns.start < 0 ? pairing.values : operations.intervals.values;
+    this.#values = values;
+    this.#booleans = [values.boolean(false), values.boolean(true)];
+    const named = (meaningOf: (name: string) => number): CellCache =>
+      new CellCache(values, (text) => {
+        const name = parseCellName(text);
+        return name === undefined ? NULL : meaningOf(name);
+      });
+    this.#f = named((name) => this.#functionOf(operations.translate({ f: name })['f']));
+    this.#type = named((name) => {
+      const type = TYPES.indexOf(operations.translate({ type: name })['type']);
+      return type < 0 ? UNKNOWN : type;
+    });
+    this.#key = named((name) => values.id(operations.keys.of(name)));
+    this.#name = named((name) => values.id(name));
+    this.#process = named((name) =>
+      values.id(INTEGER_PATTERN.test(name) ? Number.parseInt(name, 10) : name),
+    );
+    this.#flags = SUCCESS_FLAGS.map(([field, denial]) => ({
+      column: columns.indexOf(field),
+      isDenial: named((name) => Number(parseBoolean(name) === denial)),
+    })).filter(({ column }) => column >= 0);
+    this.#value = new CellCache(values, (text) => values.id(parseCellValue(text, decimal)));
+  }
+
+  /** Parses one row. Returns the start of the next, or NOT_TAKEN without side effects. */
+  take(bytes: Uint8Array, start: number): number {
+    const next = this.#cells.find(bytes, start);
+    if (next === NOT_TAKEN || !this.#isEmpty(this.#columns.applied)) return NOT_TAKEN;
+    for (const { column, isDenial } of this.#flags) {
+      if (this.#meaning(isDenial, column, bytes) === 1) return NOT_TAKEN;
+    }
+    const isTaken = this.#columns.start < 0 ? this.#takeEvent(bytes) : this.#takeInterval(bytes);
+    return isTaken ? next : NOT_TAKEN;
+  }
+
+  #takeInterval(bytes: Uint8Array): boolean {
+    const { operations, reader } = this.#pipeline;
+    const columns = this.#columns;
+    const f = this.#functions[this.#meaning(this.#f, columns.f, bytes)];
+    const type = this.#meaning(this.#type, columns.type, bytes);
+    if (f === undefined || operations.hasEvents) return false;
+    if (type === UNKNOWN || type === INVOKE || !this.#readTime(columns.start, bytes)) return false;
+    const { whole: start, rest: startRest } = this.#times;
+    let end = Infinity;
+    let endRest = 0;
+    if (type !== INFO) {
+      if (!this.#readTime(columns.end, bytes)) return false;
+      ({ whole: end, rest: endRest } = this.#times);
+      if (end < start || (end === start && endRest < startRest)) return false;
+      // A placeholder end time or an error makes the outcome indeterminate.
+      if (type === NULL && isUnended(undefined, this.#text(columns.end, bytes))) return false;
+      if (type === NULL && !this.#isEmpty(columns.error)) return false;
+    }
+    const key = this.#meaning(this.#key, columns.key, bytes);
+    const value = this.#valueAt(columns.value, bytes);
+    const input = this.#valueAt(columns.input, bytes);
+    const answer = this.#valueAt(columns.output, bytes);
+    const output = answer === NULL ? value : answer;
+    const isOk = type === OK || type === NULL;
+    if (isOk && (this.#needsGeneralReader(f, output) || (f.isConditional && answer !== NULL)))
+      return false;
+    operations.intervals.addFastPath({
+      start,
+      startRest,
+      end,
+      endRest,
+      outcome: isOk ? 0 : type === FAIL ? 1 : 2,
+      process: this.#processNamed(bytes),
+      f: f.id,
+      key,
+      input: input === NULL && !f.isNullary ? value : input,
+      output,
+      node: this.#meaning(this.#name, columns.node, bytes),
+      servedBy: this.#meaning(this.#name, columns.servedBy, bytes),
+      line: reader.line,
+    });
+    operations.count(key !== NULL);
+    operations.hasTimes = true;
+    reader.skipLine(false);
+    return true;
+  }
+
+  #takeEvent(bytes: Uint8Array): boolean {
+    const { operations, reader } = this.#pipeline;
+    const pairing = this.#pairing;
+    const columns = this.#columns;
+    const its = this.#functions[this.#meaning(this.#f, columns.f, bytes)];
+    const type = this.#meaning(this.#type, columns.type, bytes);
+    if (its === undefined || type === UNKNOWN || type === NULL) return false;
+    const hasTime = columns.time >= 0;
+    if (hasTime && !this.#readTime(columns.time, bytes)) return false;
+    const time = hasTime ? operations.instants.ns(this.#times) : pairing.position;
+    const valueColumn = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
+    const own = this.#valueAt(valueColumn, bytes);
+    const value = own === NULL ? this.#valueAt(columns.value, bytes) : own;
+    // The argument of a read may reveal the shape of the history.
+    if (type === INVOKE && its.isRead && value < NULL) return false;
+    if (
+      type === OK &&
+      (this.#needsGeneralReader(its, value) || (its.isConditional && own !== NULL))
+    )
+      return false;
+    const process = this.#processNumber(bytes);
+    if (process === UNKNOWN) return false;
+    const named = this.#meaning(this.#key, columns.key, bytes);
+    const key = named === NULL ? ABSENT : pairing.keyNumber(named);
+    const f = pairing.functionNumber(its.id);
+    let step: PairingResult;
+    if (type === INVOKE) {
+      const node = this.#nodeNumber(columns.node, bytes);
+      step = pairing.invoke(process, f, key, its.isRead ? NULL : value, node, time);
+    } else if (type === OK) {
+      const servedBy = this.#nodeNumber(columns.servedBy, bytes);
+      step = pairing.ok(process, f, key, value, 1, servedBy, time);
+    } else {
+      step =
+        type === FAIL ? pairing.fail(process, f, key, value) : pairing.info(process, f, key, value);
+    }
+    if (step !== ACCEPTED) return false;
+    if (type === INVOKE) operations.count(key !== ABSENT);
+    if (type === INFO) {
+      operations.processes.retire(process);
+      this.#processes.clear();
+    }
+    operations.hasEvents = true;
+    operations.hasTimes ||= hasTime;
+    reader.skipLine();
+    return true;
+  }
+
+  /** Whether the response needs the general reader. */
+  #needsGeneralReader({ isRead, isConditional }: FunctionInfo, answer: number): boolean {
+    const isNil = isRead && answer === NULL && !(this.#isNilKnown && this.#columns.value >= 0);
+    return isNil || (isConditional && this.#booleans.includes(answer));
+  }
+
+  #functionOf(name: Json | undefined): number {
+    if (typeof name !== 'string') return UNKNOWN;
+    return (
+      this.#functions.push({
+        id: this.#values.id(name),
+        isRead: READS.includes(name),
+        isNullary: NULLARY_FUNCTIONS.includes(name),
+        isConditional: CONDITIONAL.includes(name),
+      }) - 1
+    );
+  }
+
+  #isEmpty(column: number): boolean {
+    return column < 0 || this.#cells.begins[column] === this.#cells.ends[column];
+  }
+
+  /** Returns NULL for an empty cell or a missing column. */
+  #meaning(meanings: CellCache, column: number, bytes: Uint8Array): number {
+    if (this.#isEmpty(column)) return NULL;
+    const { begins, ends } = this.#cells;
+    return meanings.of(bytes, begins[column] as number, ends[column] as number);
+  }
+
+  #text(column: number, bytes: Uint8Array): string {
+    const { begins, ends } = this.#cells;
+    return textAt(bytes, begins[column] as number, ends[column] as number);
+  }
+
+  #readTime(column: number, bytes: Uint8Array): boolean {
+    if (this.#isEmpty(column)) return false;
+    const { begins, ends } = this.#cells;
+    return this.#times.read(bytes, begins[column] as number, ends[column] as number);
+  }
+
+  /** Returns the value id of a cell, with shortcuts for integers and names such as `x12`. */
+  #valueAt(column: number, bytes: Uint8Array): number {
+    if (this.#isEmpty(column)) return NULL;
+    const begin = this.#cells.begins[column] as number;
+    const end = this.#cells.ends[column] as number;
+    const integer = integerAt(bytes, begin, end);
+    if (integer !== UNKNOWN) return this.#values.number(integer);
+    return isWordWithDigit(bytes, begin, end)
+      ? this.#values.ascii(bytes, begin, end)
+      : this.#value.of(bytes, begin, end);
+  }
+
+  /** Returns the value id of the process cell. */
+  #processNamed(bytes: Uint8Array): number {
+    const { process } = this.#columns;
+    if (this.#isEmpty(process)) return NULL;
+    const { begins, ends } = this.#cells;
+    const integer = integerAt(bytes, begins[process] as number, ends[process] as number);
+    return integer === UNKNOWN
+      ? this.#meaning(this.#process, process, bytes)
+      : this.#values.number(integer);
+  }
+
+  /** Returns the process number, or UNKNOWN for an empty cell or the nemesis. */
+  #processNumber(bytes: Uint8Array): number {
+    const name = this.#processNamed(bytes);
+    const { processes } = this.#pipeline.operations;
+    if (name >= 0) return processes.of(name);
+    const known = this.#processes.get(name);
+    if (known !== undefined) return known;
+    const its = this.#values.value(name);
+    if (its === null || its === 'nemesis') return UNKNOWN;
+    const number = processes.of(its);
+    this.#processes.set(name, number);
+    return number;
+  }
+
+  #nodeNumber(column: number, bytes: Uint8Array): number {
+    const name = this.#meaning(this.#name, column, bytes);
+    return name === NULL ? ABSENT : this.#pairing.nodeNumber(name);
+  }
+}
+
+/** Returns the index of each relevant column, or -1 if it is missing. */
+function findColumnIndexes(columns: TableLayout['columns']) {
+  const at = (name: FieldName): number => columns.indexOf(name);
+  return {
+    process: at('process'),
+    type: at('type'),
+    f: at('f'),
+    key: at('key'),
+    value: at('value'),
+    time: at('time'),
+    start: at('start'),
+    end: at('end'),
+    input: at('input'),
+    output: at('output'),
+    applied: at('applied'),
+    error: at('error'),
+    node: at('node'),
+    servedBy: at('servedBy'),
+  };
+}
+
+/** Parses a short JSON integer. Returns UNKNOWN for anything else. */
+function integerAt(bytes: Uint8Array, begin: number, end: number): number {
+  const first = bytes[begin] === MINUS ? begin + 1 : begin;
+  const digits = end - first;
+  if (digits < 1 || digits > DIGITS_MAX) return UNKNOWN;
+  if (bytes[first] === ZERO && (digits > 1 || first > begin)) return UNKNOWN;
+  let number = 0;
+  for (let at = first; at < end; at++) {
+    const digit = (bytes[at] as number) - ZERO;
+    if (digit >>> 0 > 9) return UNKNOWN;
+    number = 10 * number + digit;
+  }
+  return first === begin ? number : -number;
+}
+
+/** Whether a cell starts with a letter and contains a digit, which only a string can. */
+function isWordWithDigit(bytes: Uint8Array, begin: number, end: number): boolean {
+  const letter = ((bytes[begin] as number) | 0x20) - 0x61;
+  if (letter >>> 0 > 25) return false;
+  for (let at = begin + 1; at < end; at++) {
+    if (((bytes[at] as number) - ZERO) >>> 0 <= 9) return true;
+  }
+  return false;
+}
+
+/** Caches the interpretation of each distinct cell text in a column. */
+class CellCache {
+  readonly #values: Values;
+  readonly #interpret: (text: string) => number;
+  /** Indexed by -2 - id, where id is the string id of the text. */
+  readonly #known = new IntegerColumn(NOT_CACHED);
+
+  /** @param interpret - returns an id, or UNKNOWN */
+  constructor(values: Values, interpret: (text: string) => number) {
+    this.#values = values;
+    this.#interpret = interpret;
+  }
+
+  /** @param end - exclusive; all bytes are ASCII */
+  of(bytes: Uint8Array, begin: number, end: number): number {
+    const text = this.#values.ascii(bytes, begin, end);
+    const known = this.#known.get(-2 - text);
+    if (known !== NOT_CACHED) return known;
+    const meaning = this.#interpret(this.#values.value(text) as string);
+    this.#known.set(-2 - text, meaning);
+    return meaning;
+  }
+}

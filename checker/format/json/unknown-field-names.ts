@@ -1,0 +1,36 @@
+/** The limit on unknown names. Together with Gong's fields, their bits fit in 30 bits. */
+const NAMES_MAX = 16;
+const NATIVE_FIELD_COUNT = 14;
+
+/** Numbers the unknown field names of a file by their bytes. */
+export class UnknownFieldNames {
+  readonly #names: Uint8Array[] = [];
+  /** The field constant that each name is an alias of; 0 if there is none. */
+  readonly fields: number[] = [];
+
+  /** Returns the number of the name in the byte range, or -1 if there are too many names. */
+  number(bytes: Uint8Array, start: number, end: number): number {
+    const length = end - start;
+    const { length: known } = this.#names;
+    for (let i = 0; i < known; i++) {
+      const name = this.#names[i] as Uint8Array;
+      if (name.length !== length) continue;
+      let at = 0;
+      while (at < length && name[at] === bytes[start + at]) at++;
+      if (at === length) return i;
+    }
+    if (known === NAMES_MAX) return -1;
+    this.#names.push(new Uint8Array(bytes.subarray(start, end)));
+    this.fields.push(0);
+    return known;
+  }
+
+  name(number: number): string {
+    return new TextDecoder().decode(this.#names[number]);
+  }
+}
+
+/** Returns the bit for an unknown name, above the bits of Gong's fields. */
+export function unknownFieldBit(number: number): number {
+  return 1 << (NATIVE_FIELD_COUNT + number);
+}

@@ -1,4 +1,0 @@
-/** Normalizes a name by lowercasing it and removing everything but letters and digits. */
-export function plainName(name: string): string {
-  return name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
-}

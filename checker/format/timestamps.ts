@@ -1,0 +1,319 @@
+import type { Json } from '../history/history.ts';
+import { textOf } from '../history/json.ts';
+import { DATE_ORDERS, parseDate, type DateOrder } from './dates.ts';
+import { EntryError, formatValue } from './entries.ts';
+
+/** The length of each time unit in nanoseconds. */
+const NANOSECONDS = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
+export type TimeUnit = keyof typeof NANOSECONDS;
+export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
+const DAY = 86_400e9;
+
+/** An exact timestamp in the file's unit: whole units since the origin, plus a fraction. */
+export interface Timestamp {
+  readonly whole: number;
+  readonly rest: number;
+}
+
+/** The origin and unit of a file's timestamps. */
+export interface Clock {
+  /** Time 0 in nanoseconds since the Unix epoch; 0 if the file's origin is unknown. */
+  readonly zeroNs: bigint;
+  readonly nsPerUnit: number;
+  /** Whether the unit is known from the file or an option, rather than guessed. */
+  readonly isTold: boolean;
+}
+
+export interface TimestampOptions {
+  readonly unit?: TimeUnit | undefined;
+  readonly dates?: DateOrder | undefined;
+}
+
+const NUMBER = /^([+-]?)(\d*)(?:[.,](\d*))?(?:[eE]([+-]?\d{1,3}))?$/;
+/** Matches Go durations and numbers with a unit suffix. */
+const DURATION = /^(?:\d+(?:[.,]\d+)?\s*(?:ns|us|µs|μs|ms|s|min|m|h)\s*)+$/;
+const DURATION_PART = /(\d+)(?:[.,](\d+))?\s*(ns|us|µs|μs|ms|s|min|m|h)/g;
+const NS_PER_DURATION_UNIT: Readonly<Record<string, bigint>> = {
+  ns: 1n,
+  us: 1000n,
+  µs: 1000n,
+  μs: 1000n,
+  ms: 1_000_000n,
+  s: 1_000_000_000n,
+  min: 60_000_000_000n,
+  m: 60_000_000_000n,
+  h: 3_600_000_000_000n,
+};
+/** Matches a time of day or an elapsed time, as in 12:34:56.789. */
+const TIME_OF_DAY = /^(\d{1,3}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?$/;
+
+/** Unix timestamps from 2001 to 2033, whose magnitude reveals their unit. */
+const UNIX_TIME_RANGES = [
+  { unit: 1e9, least: 1e9, spread: 1e6 },
+  { unit: 1e6, least: 1e12, spread: 1e9 },
+  { unit: 1e3, least: 1e15, spread: 1e12 },
+  { unit: 1, least: 1e18, spread: 1e15 },
+];
+
+/** A parsed time before the origin is subtracted. */
+interface AbsoluteTime {
+  readonly whole: bigint;
+  readonly rest: number;
+  readonly isNumber: boolean;
+}
+
+/**
+ * Parses the timestamps of one file. Numbers are compared as written, so their order is exact in
+ * any unit. The unit is only needed for durations.
+ */
+export class TimestampParser {
+  readonly #unit: TimeUnit | undefined;
+  readonly #dates: DateOrder | undefined;
+  #order: DateOrder;
+  /** The first date whose day and month could be swapped. */
+  #ambiguousDay: string | undefined;
+  #origin: bigint | undefined;
+  /** The origin, split into two parts that doubles represent exactly. */
+  #originBillions = 0;
+  #originRest = 0;
+  #isNumber: boolean | undefined;
+  #nsPerNumber: number;
+  #isSince1970 = false;
+  #hasMinutes = false;
+  /** The previous time of day, plus the days elapsed since the first one. */
+  #lastClock: bigint | undefined;
+  #passesMidnight = false;
+  #isGuess = false;
+  /** Whether an option or a field name gave the unit. */
+  #isUnitKnown: boolean;
+
+  constructor({ unit, dates }: TimestampOptions = {}) {
+    this.#unit = unit;
+    this.#dates = dates;
+    this.#order = dates ?? 'month-first';
+    this.#nsPerNumber = NANOSECONDS[unit ?? 'ns'];
+    this.#isUnitKnown = unit !== undefined;
+  }
+
+  /** The length of one unit of the parsed timestamps, in nanoseconds. */
+  get nsPerUnit(): number {
+    return this.#isNumber === false ? 1 : this.#nsPerNumber;
+  }
+
+  /** The origin and unit, which allow comparison with another file's timestamps. */
+  get clock(): Clock {
+    const nsPerUnit = this.nsPerUnit;
+    const isTold = this.#isNumber === false || this.#isSince1970 || this.#isUnitKnown;
+    return { zeroNs: (this.#origin ?? 0n) * BigInt(nsPerUnit), nsPerUnit, isTold };
+  }
+
+  get remarks(): readonly string[] {
+    return [
+      ...(this.#isGuess && this.#isNumber === true
+        ? [
+            'times have fractions but no unit: assuming ' +
+              `${this.#nsPerNumber === DAY ? 'days' : 'seconds'} (override with --time-unit; ` +
+              'the verdict does not depend on it)',
+          ]
+        : []),
+      ...(this.#passesMidnight
+        ? ['times have no date and cross midnight: later times are assigned to the next day']
+        : []),
+      ...(this.#hasMinutes
+        ? ['dates have no seconds: operations within the same minute count as concurrent']
+        : []),
+    ];
+  }
+
+  /** Infers the unit and date order from sample times. `unit` is the unit in the field name. */
+  learn(samples: readonly Json[], unit?: TimeUnit): void {
+    this.#learnOrder(samples);
+    if (this.#unit !== undefined) return;
+    if (unit !== undefined) {
+      this.#isUnitKnown = true;
+      this.#nsPerNumber = NANOSECONDS[unit];
+      return;
+    }
+    const numbers = samples.flatMap((sample) => {
+      const text = typeof sample === 'number' ? String(sample) : sample;
+      // Placeholder end times of unfinished operations would distort the sample.
+      if (typeof text !== 'string' || isNeverPlaceholder(text) || !isNumberText(text)) return [];
+      return [Number(text.trim().replace(',', '.'))];
+    });
+    if (numbers.length === 0) return;
+    const least = numbers.reduce((a, b) => Math.min(a, b));
+    const spread = numbers.reduce((a, b) => Math.max(a, b)) - least;
+    const epoch = UNIX_TIME_RANGES.find(
+      (each) => least >= each.least && least < 2.1 * each.least && spread < each.spread,
+    );
+    if (epoch !== undefined) {
+      this.#nsPerNumber = epoch.unit;
+      this.#isSince1970 = true;
+      return;
+    }
+    if (numbers.every(Number.isInteger)) return;
+    // Spreadsheets count days since 1900.
+    const areDays = least > 36_000 && least < 75_000 && spread < 0.05;
+    this.#nsPerNumber = areDays ? DAY : NANOSECONDS.s;
+    this.#isGuess = true;
+  }
+
+  /**
+   * Parses a number, date, duration or time of day. Returns undefined for any other value.
+   *
+   * @throws EntryError if the value is ambiguous; the message names the option to set
+   */
+  of(value: Json | undefined): Timestamp | undefined {
+    const absolute = this.#absolute(value);
+    if (absolute === undefined) return undefined;
+    const { whole, rest, isNumber } = absolute;
+    this.#isNumber ??= isNumber;
+    if (this.#isNumber !== isNumber) {
+      throw new EntryError(
+        `${formatValue(value)} does not match the other times, which are ${isNumber ? 'dates' : 'numbers'}`,
+        0,
+      );
+    }
+    if (this.#origin === undefined) {
+      this.#origin = isNumber && !this.#isSince1970 && whole < EXACT_MAX ? 0n : whole;
+      this.#originBillions = Number(this.#origin / NS_PER_SECOND);
+      this.#originRest = Number(this.#origin % NS_PER_SECOND);
+    }
+    return { whole: Number(whole - this.#origin), rest };
+  }
+
+  /** Converts billions·10⁹ + rest to units since the origin; NaN if it needs the full parser. */
+  wholeOf(billions: number, rest: number): number {
+    if (this.#isNumber !== true) return Number.NaN;
+    const whole = (billions - this.#originBillions) * 1e9 + (rest - this.#originRest);
+    return Number.isSafeInteger(whole) ? whole : Number.NaN;
+  }
+
+  /** Converts a timestamp to nanoseconds since the origin. */
+  ns({ whole, rest }: Timestamp): number {
+    return (whole + rest) * this.nsPerUnit;
+  }
+
+  #absolute(value: Json | undefined): AbsoluteTime | undefined {
+    if (typeof value !== 'string' && typeof value !== 'number') return undefined;
+    const text = String(value).trim();
+    const number = parseDecimal(text);
+    if (number !== undefined) return { ...number, isNumber: true };
+    if (DURATION.test(text)) return { ...parseDuration(text), isNumber: false };
+    const clock = TIME_OF_DAY.exec(text);
+    if (clock !== null) return { ...this.#clock(clock), isNumber: false };
+    const date = parseDate(text, this.#order);
+    if (date === undefined) return undefined;
+    if (date.ambiguous !== undefined) this.#requireDateOrder(date.ambiguous, text);
+    this.#hasMinutes ||= date.hasMinutePrecision;
+    return { whole: date.ns, rest: 0, isNumber: false };
+  }
+
+  #clock([, hours, minutes, seconds, fraction = '']: RegExpExecArray): Omit<
+    AbsoluteTime,
+    'isNumber'
+  > {
+    this.#hasMinutes ||= seconds === undefined;
+    const whole = BigInt(3600 * Number(hours) + 60 * Number(minutes) + Number(seconds ?? 0));
+    const ns = whole * NS_PER_SECOND + BigInt(fraction.slice(0, 9).padEnd(9, '0'));
+    return { whole: this.#dayOf(ns), rest: 0 };
+  }
+
+  /** Adds the date to a time of day. A jump of more than 18 hours is taken to cross midnight. */
+  #dayOf(clock: bigint): bigint {
+    const last = this.#lastClock ?? clock;
+    const day = ((last - (last % NS_PER_DAY)) / NS_PER_DAY) * NS_PER_DAY;
+    const near = [day + clock, day + NS_PER_DAY + clock, day - NS_PER_DAY + clock];
+    const its = near.find(
+      (each) => each - last < MIDNIGHT_JUMP_NS && last - each < MIDNIGHT_JUMP_NS,
+    );
+    this.#lastClock = its ?? clock;
+    this.#passesMidnight ||= this.#lastClock !== clock;
+    return this.#lastClock;
+  }
+
+  /** Throws at a second ambiguous date. The order does not matter if everything is on one day. */
+  #requireDateOrder(day: string, text: string): void {
+    if (this.#dates !== undefined || this.#ambiguousDay === DATE_ORDER_KNOWN) return;
+    this.#ambiguousDay ??= day;
+    if (this.#ambiguousDay === day) return;
+    throw new EntryError(
+      `day and month are ambiguous in ${formatValue(text)}: pass --dates ${DATE_ORDERS.join(' or --dates ')}`,
+      0,
+    );
+  }
+
+  #learnOrder(samples: readonly Json[]): void {
+    if (this.#dates !== undefined) return;
+    for (const sample of samples) {
+      const [, a = '0', b = '0'] = /^\s*(\d{1,2})[/-](\d{1,2})[/-]\d/.exec(textOf(sample)) ?? [];
+      if (Number(a) <= 12 && Number(b) <= 12) continue;
+      this.#order = Number(a) > 12 ? 'day-first' : 'month-first';
+      this.#ambiguousDay = DATE_ORDER_KNOWN;
+      return;
+    }
+  }
+}
+
+/** Marks that other dates in the file have revealed the order of day and month. */
+const DATE_ORDER_KNOWN = 'learnt';
+const NS_PER_SECOND = 1_000_000_000n;
+
+const NS_PER_DAY = 86_400n * NS_PER_SECOND;
+const MIDNIGHT_JUMP_NS = 18n * 3600n * NS_PER_SECOND;
+/** Larger numbers are stored relative to the first one, because a double would lose precision. */
+const EXACT_MAX = 10n ** 15n;
+
+/** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
+function isNeverPlaceholder(value: Json | undefined): boolean {
+  if (value === undefined || value === null) return true;
+  const text = (typeof value === 'number' ? String(value) : textOf(value)).trim();
+  return /^(?:0(?:\.0+)?|-1(?:\.0+)?|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
+    text,
+  );
+}
+
+/** Whether an operation has no end. An end of 0 or -1 is a real time unless the start is later. */
+export function isUnended(start: Json | undefined, end: Json | undefined): boolean {
+  if (!isNeverPlaceholder(end)) return false;
+  const [from, to] = [start, end].map((time) =>
+    typeof time === 'number' ? time : Number(textOf(time).trim() || Number.NaN),
+  );
+  return !(from !== undefined && to !== undefined && from <= to && to <= 0);
+}
+
+function isNumberText(text: string): boolean {
+  return parseDecimal(text.trim()) !== undefined;
+}
+
+/** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */
+function parseDecimal(text: string): Omit<AbsoluteTime, 'isNumber'> | undefined {
+  const match = NUMBER.exec(text);
+  if (match === null) return undefined;
+  const [, sign, before = '', after = '', exponent = '0'] = match;
+  if (before + after === '') return undefined;
+  const shift = Number(exponent);
+  const digits = before + after;
+  const point = before.length + shift;
+  const whole = point <= 0 ? '0' : digits.slice(0, point).padEnd(point, '0');
+  const part = point < 0 ? '0'.repeat(-point) + digits : digits.slice(Math.max(0, point));
+  const rest = part === '' ? 0 : Number(`0.${part}`);
+  if (sign !== '-') return { whole: BigInt(whole), rest };
+  return rest === 0
+    ? { whole: -BigInt(whole), rest }
+    : { whole: -BigInt(whole) - 1n, rest: 1 - rest };
+}
+
+function parseDuration(text: string): Omit<AbsoluteTime, 'isNumber'> {
+  let whole = 0n;
+  let rest = 0;
+  for (const [, digits = '0', part = '', unit = 's'] of text.matchAll(DURATION_PART)) {
+    const size = NS_PER_DURATION_UNIT[unit] ?? 1n;
+    const scale = 10n ** BigInt(part.length);
+    const scaled = BigInt(digits + part) * size;
+    whole += scaled / scale;
+    rest += Number(scaled % scale) / Number(scale);
+  }
+  const carried = Math.floor(rest);
+  return { whole: whole + BigInt(carried), rest: rest - carried };
+}

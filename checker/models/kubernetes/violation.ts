@@ -1,0 +1,66 @@
+import { show } from '../register.ts';
+import type { Facts, Span } from './facts.ts';
+
+/** The guarantees that a Kubernetes informer relies on. Every explanation ends with one of them. */
+export const RULES = {
+  fresh: 'a response must not be older than an earlier response',
+  snapshot: 'all responses must agree on the state at a revision',
+  ordered: 'a watch must deliver events in order and exactly once',
+  complete: 'a watch must not skip an event',
+  written: 'every version must come from a write',
+  guarded: 'a write must succeed if and only if its precondition holds',
+  unique: 'every write must get a unique revision',
+  kept: 'an object must exist until it is deleted or its lease ends',
+  revoked: 'an object must be deleted when its lease ends',
+} as const;
+
+/** An operation and the text that follows its name in an explanation. */
+export type Statement = readonly [subject: Facts, text: string];
+
+/** A violation of a rule by one or two operations. */
+export interface RuleViolation {
+  readonly rule: keyof typeof RULES;
+  readonly statements: readonly Statement[];
+  /** Set if the violation is a change to this object that no operation explains. */
+  readonly unexplained?: { readonly name: string; readonly because: string };
+}
+
+export function explain(
+  { rule, statements, unexplained }: RuleViolation,
+  nameOf: (subject: Facts) => string,
+): string {
+  const parts = statements.map(
+    ([subject, text], i) =>
+      `${subject === statements[i - 1]?.[0] ? 'it' : nameOf(subject)} ${text}`,
+  );
+  const what =
+    unexplained === undefined
+      ? parts.join(', but ')
+      : `${parts.join(', and ')}, but ${unexplained.because}`;
+  return `${what}: ${RULES[rule]}`;
+}
+
+/** Describes the observation that one span of an operation represents. */
+export function describeSpan(subject: Facts, span: Span): Statement {
+  const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
+  const object = show(name);
+  const leased = lease === undefined ? '' : ` with lease ${show(lease)}`;
+  const holding = `${object} = ${show(value ?? null)}${leased}`;
+  const did = (what: string): Statement => [
+    subject,
+    subject.watch === undefined ? what : `reported that a client ${what}`,
+  ];
+  if (isReplaced) {
+    const what = mod === 0 ? `created ${object}` : `replaced ${object} of revision ${mod}`;
+    const first = mod === 0 && from < to ? `, as its first change after revision ${from}` : '';
+    return did(`${what} in revision ${to + 1}${first}`);
+  }
+  if (previous !== undefined) {
+    const last = to > from ? `, as its last change up to revision ${to}` : '';
+    return did(
+      `${mod === 0 ? `deleted ${object}` : `wrote ${holding}`} in revision ${from}${last}`,
+    );
+  }
+  const found = mod === 0 ? `no ${object}` : `${holding} (written in revision ${mod})`;
+  return [subject, `found ${found} at revision ${to}`];
+}

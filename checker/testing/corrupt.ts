@@ -1,0 +1,184 @@
+import type { Json, Operation } from '../history/history.ts';
+import { perturbEtcdResponse } from './etcd-log.ts';
+import { perturbNamespaceResponse } from './namespace.ts';
+
+/** The functions that may respond with `applied: false`. */
+const CONDITIONAL_FUNCTIONS = ['cas', 'delete', 'renew'];
+/** The functions whose result depends on the state of the object. */
+const OBSERVING_FUNCTIONS = [
+  'read',
+  'get',
+  'incr',
+  'dequeue',
+  'pop',
+  'acquire',
+  'renew',
+  'txn',
+  'generate',
+  'list',
+];
+/** For each reading function: the functions whose arguments it may return. */
+const WRITERS_BY_READER: Readonly<Record<string, readonly string[]>> = {
+  read: ['write'],
+  get: ['put'],
+  dequeue: ['enqueue'],
+  pop: ['push'],
+};
+/** The locks whose acquires return a fencing token. */
+const TOKEN_LOCKS = ['fenced-lock', 'lease-lock'];
+/** The opposite of each function of a lock without tokens. */
+const OPPOSITE_FUNCTION: Readonly<Record<string, string>> = {
+  acquire: 'release',
+  release: 'acquire',
+};
+
+/**
+ * Corrupts random operations: substitutes another, older or slightly wrong result, swaps two
+ * operations, flips `applied`, or deletes an operation. The history stays well formed, because no
+ * interval changes.
+ */
+export function corruptHistory(
+  operations: readonly Operation[],
+  model: string,
+  changes: number,
+  random: () => number,
+): readonly Operation[] {
+  const damaged = [...operations];
+  for (let i = 0; i < changes; i++) corruptOne(damaged, model, random);
+  return damaged;
+}
+
+function corruptOne(operations: Operation[], model: string, random: () => number): void {
+  const completed = [...operations.keys()].filter((at) => operations[at]?.outcome === 'ok');
+  const pick = <T>(from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
+  const isObserving = (at: number): boolean =>
+    OBSERVING_FUNCTIONS.includes(operations[at]?.f ?? '');
+  const at = pick(random() < 0.75 ? completed.filter(isObserving) : completed);
+  const chosen = at === undefined ? undefined : operations[at];
+  if (at === undefined || chosen === undefined) return;
+  if (model === 'kubernetes') {
+    operations[at] = { ...chosen, output: perturbNamespaceResponse(chosen.output) };
+    return;
+  }
+  if (model === 'etcd') {
+    operations[at] = { ...chosen, output: perturbEtcdResponse(chosen.output, random) };
+    return;
+  }
+  if (model.endsWith('bank') && chosen.f === 'read') {
+    operations[at] = { ...chosen, output: corruptBalances(chosen.output, random) };
+    return;
+  }
+  const kind = random();
+  const opposite = TOKEN_LOCKS.includes(model) ? undefined : OPPOSITE_FUNCTION[chosen.f];
+  // An unapplied operation has no result to corrupt, so its `applied` flag is flipped instead.
+  const isFlipped = CONDITIONAL_FUNCTIONS.includes(chosen.f) || !chosen.applied;
+  if (kind < 0.1) {
+    swapOperations(operations, at, pick(completed) ?? at);
+  } else if (kind < 0.15) {
+    if (operations.length > 3) operations.splice(at, 1);
+  } else if (isFlipped) {
+    operations[at] = flipApplied(chosen);
+  } else if (opposite !== undefined) {
+    operations[at] = { ...chosen, f: opposite };
+  } else if (chosen.f === 'txn') {
+    operations[at] = { ...chosen, output: corruptTransactionRead(chosen, operations, pick) };
+  } else if (OBSERVING_FUNCTIONS.includes(chosen.f)) {
+    const other = kind < 0.6 ? pick(plausibleResults(chosen, operations, kind < 0.3)) : undefined;
+    const result = other === undefined ? perturb(chosen.output, random) : other;
+    operations[at] = { ...chosen, output: result };
+  }
+}
+
+/**
+ * Returns values that other operations returned or wrote.
+ *
+ * @param isOld - whether to consider only operations invoked before `chosen`
+ */
+function plausibleResults(
+  chosen: Operation,
+  operations: readonly Operation[],
+  isOld: boolean,
+): readonly Json[] {
+  return operations
+    .filter((each) => each.outcome === 'ok' && each.applied && (!isOld || each.id < chosen.id))
+    .flatMap((each): readonly Json[] => {
+      if (each.f === chosen.f) return [each.output];
+      return (WRITERS_BY_READER[chosen.f] ?? []).includes(each.f) ? [each.input] : [];
+    });
+}
+
+function flipApplied(chosen: Operation): Operation {
+  const applied = !chosen.applied;
+  if (chosen.f === 'txn') return { ...chosen, applied, output: chosen.input };
+  return chosen.f === 'acquire' ? { ...chosen, applied, output: 4 } : { ...chosen, applied };
+}
+
+/** Swaps the calls and results of two operations, and keeps their processes and times. */
+function swapOperations(operations: Operation[], a: number, b: number): void {
+  const first = operations[a];
+  const second = operations[b];
+  if (first === undefined || second === undefined) return;
+  const what = ({ f, input, output, applied }: Operation) => ({ f, input, output, applied });
+  operations[a] = { ...first, ...what(second) };
+  operations[b] = { ...second, ...what(first) };
+}
+
+/** Corrupts a bank read: moves money to another account, loses money, or drops an account. */
+function corruptBalances(output: Json, random: () => number): Json {
+  if (typeof output === 'number') return output + 1;
+  const balances = Object.entries(output as Readonly<Record<string, number>>);
+  const at = Math.floor(random() * balances.length);
+  const kind = random();
+  if (kind < 0.1) return Object.fromEntries(balances.toSpliced(at, 1));
+  const other = kind < 0.7 ? (at + 1) % balances.length : -1;
+  return Object.fromEntries(
+    balances.map(([name, balance], i) => [
+      name,
+      balance - (i === at ? 1 : 0) + (i === other ? 1 : 0),
+    ]),
+  );
+}
+
+/** Returns a slightly different value. */
+function perturb(value: Json, random: () => number): Json {
+  const below = (bound: number): number => Math.floor(random() * bound);
+  if (value === null) return null;
+  if (typeof value === 'number') return Math.max(0, value + (random() < 0.5 ? -1 : 1));
+  if (typeof value === 'string') {
+    const tokens = value.split(' ');
+    return random() < 0.3
+      ? `${value}${below(3)} `
+      : tokens.toSpliced(below(tokens.length), 1).join(' ');
+  }
+  if (!Array.isArray(value)) return null;
+  const elements = [...(value as readonly Json[])];
+  const at = below(elements.length);
+  const [taken] = elements.splice(at, 1);
+  switch (below(4)) {
+    case 0:
+      return elements;
+    case 1:
+      return [...elements, taken ?? 1];
+    case 2:
+      return [...elements, taken ?? 1, taken ?? 1];
+    default:
+      return [...(value as readonly Json[]), 1 + below(9)];
+  }
+}
+
+type MicroOps = readonly (readonly [string, string, Json])[];
+
+/** Returns a transaction's output with one read result replaced by another recorded value. */
+function corruptTransactionRead(
+  chosen: Operation,
+  operations: readonly Operation[],
+  pick: <T>(from: readonly T[]) => T | undefined,
+): Json {
+  const micros = chosen.output as MicroOps;
+  const at = pick([...micros.keys()].filter((index) => micros[index]?.[0] === 'read'));
+  const values = operations
+    .filter(({ outcome, applied }) => outcome === 'ok' && applied)
+    .flatMap(({ output }) => (output as MicroOps).map(([, , value]) => value));
+  const other = pick(values) ?? null;
+  return micros.map(([f, key, value], index) => [f, key, index === at ? other : value]);
+}

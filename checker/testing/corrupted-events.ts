@@ -1,0 +1,86 @@
+import { defined } from '../assert.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
+import { mulberry32 } from './generate.ts';
+import { simulateEvents } from './simulate.ts';
+
+/** The functions whose result depends on the state of the object. */
+const OBSERVING_FUNCTIONS = ['read', 'get', 'incr', 'dequeue', 'pop', 'txn', 'generate'];
+
+type Random = () => number;
+
+function pick<T>(random: Random, from: readonly T[]): T | undefined {
+  return from[Math.floor(random() * from.length)];
+}
+
+/** Corrupts one event: substitutes a similar operation's result, or swaps `ok` and `fail`. */
+function corruptEvent(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+  const ended = events.filter(({ type }) => type === 'ok' || type === 'fail');
+  const one = pick(random, ended);
+  if (one === undefined) return events;
+  const change = (to: Partial<HistoryEvent>): readonly HistoryEvent[] =>
+    events.map((event) => (event === one ? { ...event, ...to } : event));
+  if (!OBSERVING_FUNCTIONS.includes(one.f)) {
+    if (one.type === 'ok') return change({ type: 'fail', applied: true });
+    const isToken = events.some(({ f, type, value }) => f === one.f && type === 'ok' && value);
+    return isToken ? events : change({ type: 'ok' });
+  }
+  const others = events.filter(({ type, f }) =>
+    f === one.f ? type === 'ok' : type === 'invoke' && !OBSERVING_FUNCTIONS.includes(f),
+  );
+  const other = pick(random, others)?.value ?? null;
+  const isList = Array.isArray(one.value);
+  if (one.f === 'txn' && Array.isArray(one.value)) {
+    const microOps = one.value as readonly (readonly Json[])[];
+    const values = events.flatMap(({ value }) => (value as readonly (readonly Json[])[]) ?? []);
+    const read = pick(
+      random,
+      microOps.filter(([verb]) => verb === 'read'),
+    );
+    const [, , seen = null] = pick(random, values) ?? [];
+    const value = microOps.map((part) => (part === read ? [...part.slice(0, 2), seen] : part));
+    return change(
+      one.type === 'ok' && random() < 0.7 ? { value } : { type: 'fail', applied: true },
+    );
+  }
+  if (one.f === 'txn' || (random() < 0.6 && isList === Array.isArray(other))) {
+    return change({ value: other });
+  }
+  if (!isList) return change({ value: typeof one.value === 'number' ? one.value + 1 : other });
+  const elements = one.value as readonly Json[];
+  const at = Math.floor(random() * (elements.length + 1));
+  return change({ value: elements.toSpliced(at, random() < 0.5 ? 1 : 0, other ?? 1) });
+}
+
+/** Generates a corrupted, often non-linearizable history of one object or of three keys. */
+export function generateCorruptedEvents(model: string, seed: number): readonly HistoryEvent[] {
+  const random = mulberry32(seed);
+  const count = seed % 4 === 0 ? 3 : 1;
+  const parts = Array.from({ length: count }, (_, i) => {
+    let events = simulateEvents({
+      seed: seed * 3 + i,
+      model,
+      operations: seed % 10 === 0 ? 30 : 4 + (seed % 13),
+      processes: 2 + (seed % 3),
+      crashRate: seed % 5 === 0 ? 0.15 : 0,
+      isCasObserved: seed % 7 === 0,
+      ...(seed % 3 === 0 ? { values: 3 } : undefined),
+    });
+    for (let change = 0; change <= seed % 3; change++) events = corruptEvent(events, random);
+    const key = count === 1 ? {} : { key: `k${i}` };
+    return events.map((event) => ({
+      ...event,
+      ...key,
+      process: Number(event.process) * count + i,
+    }));
+  });
+  const merged: HistoryEvent[] = [];
+  const next = parts.map(() => 0);
+  for (;;) {
+    const open = [...parts.keys()].filter((i) => (next[i] ?? 0) < (parts[i]?.length ?? 0));
+    const i = pick(random, open);
+    if (i === undefined) return merged;
+    const event = defined(parts[i]?.[next[i] ?? 0], 'the next event of a key');
+    next[i] = (next[i] ?? 0) + 1;
+    merged.push({ ...event, index: merged.length, time: merged.length * 1_000_000 });
+  }
+}

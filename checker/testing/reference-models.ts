@@ -1,0 +1,332 @@
+import type { Json, Operation } from '../history/history.ts';
+import { applyEtcd } from './etcd-log.ts';
+
+/** The sequential specification that brute force uses, independent of the checker's models. */
+export interface ReferenceModel {
+  readonly initial: Json;
+  /** Returns every state that the operation may lead to, or none if it is illegal in `state`. */
+  readonly apply: (state: Json, operation: Operation) => readonly Json[];
+}
+
+export function referenceModel(model: string): ReferenceModel {
+  switch (model) {
+    case 'register':
+    case 'cas-register':
+    case 'kv':
+      return { initial: null, apply: applyRegister };
+    case 'set':
+      return { initial: '', apply: applySet };
+    case 'append-list':
+      return { initial: '', apply: applyList };
+    case 'counter':
+    case 'grow-counter':
+      return {
+        initial: 0,
+        apply: (state, { f, input, output, outcome }) => {
+          const sum = (state as number) + (f === 'read' ? 0 : (input as number));
+          return f === 'add' || outcome === 'info' || output === sum ? [sum] : [];
+        },
+      };
+    case 'queue':
+      return {
+        initial: [],
+        apply: (state, operation) => applyQueueOrStack(state, operation, (n) => [n, 0]),
+      };
+    case 'stack':
+      return {
+        initial: [],
+        apply: (state, operation) => applyQueueOrStack(state, operation, (n) => [n, n - 1]),
+      };
+    case 'unordered-queue':
+      return { initial: [], apply: applyBag };
+    case 'mutex':
+      return {
+        initial: 'free',
+        apply: (state, { f }) => {
+          if (f === 'acquire') return state === 'free' ? ['held'] : [];
+          return state === 'held' ? ['free'] : [];
+        },
+      };
+    case 'reentrant-mutex':
+      return { initial: '', apply: applyReentrant };
+    case 'fenced-lock':
+      return { initial: '-1', apply: applyFenced };
+    case 'lease-lock':
+      return { initial: { holder: null, mayExpire: false, last: -1 }, apply: applyLease };
+    case 'lagging-register':
+      return {
+        initial: [null],
+        // The state is the list of all values that the register has held, newest last.
+        apply: (state, operation) => {
+          const held = state as readonly Json[];
+          if (operation.f === 'read') {
+            return operation.outcome === 'info' || held.includes(operation.output) ? [held] : [];
+          }
+          const now = held.at(-1) ?? null;
+          return applyRegister(now, operation).map((next) =>
+            next === now ? held : [...held, next],
+          );
+        },
+      };
+    case 'bank':
+    case 'overdraft-bank': {
+      const least = model === 'bank' ? 0 : -Infinity;
+      return {
+        initial: { log: [] },
+        apply: (state, operation) => applyBank(state, operation, least),
+      };
+    }
+    case 'unique-ids':
+      return {
+        initial: [],
+        apply: (state, { output, outcome }) => {
+          const given = state as readonly Json[];
+          if (outcome === 'info') return [given];
+          return given.includes(output)
+            ? []
+            : [[...given, output].sort((a, b) => Number(a) - Number(b))];
+        },
+      };
+    case 'multi-register':
+      return { initial: '{}', apply: applyTransaction };
+    case 'txn-kv':
+      return { initial: '{}', apply: applyConditional };
+    case 'etcd':
+      return { initial: { changes: [], leases: [] }, apply: applyEtcd };
+    default:
+      throw new Error(`brute force does not support the model ${model}`);
+  }
+}
+
+/** The initial balances are those of the first read, with all earlier transfers undone. */
+function applyBank(
+  state: Json,
+  { f, input, output, outcome }: Operation,
+  least: number,
+): readonly Json[] {
+  type Moved = { readonly from: string; readonly to: string; readonly amount: number };
+  type Balances = Readonly<Record<string, number>>;
+  const { log, now, sum } = state as {
+    readonly log?: readonly Moved[];
+    readonly now?: Balances;
+    readonly sum?: number;
+  };
+  const together = (balances: Balances): number =>
+    Object.values(balances).reduce((all, each) => all + each, 0);
+  const moved = (balances: Balances, { from, to, amount }: Moved): Balances | undefined => {
+    const [source, target] = [balances[from], balances[to]];
+    if (source === undefined || target === undefined || source - amount < least) return undefined;
+    return from === to ? balances : { ...balances, [from]: source - amount, [to]: target + amount };
+  };
+  if (f === 'transfer') {
+    const transfer = input as unknown as Moved;
+    if (now === undefined) {
+      const moves: unknown = { ...(state as object), log: [...(log ?? []), transfer] };
+      return [moves as Json];
+    }
+    const after = moved(now, transfer);
+    return after === undefined ? [] : [{ now: after }];
+  }
+  if (outcome === 'info') return [state];
+  if (typeof output === 'number') {
+    const expected = now === undefined ? (sum ?? output) : together(now);
+    if (expected !== output) return [];
+    return [now === undefined ? { ...(state as object), sum: output } : state];
+  }
+  const seen = output as Balances;
+  if (sum !== undefined && together(seen) !== sum) return [];
+  const same = (a: Balances, b: Balances): boolean =>
+    Object.keys(a).length === Object.keys(b).length &&
+    Object.entries(a).every(([name, balance]) => b[name] === balance);
+  if (now !== undefined) return same(now, seen) ? [state] : [];
+  const first: Record<string, number> = { ...seen };
+  for (const { from, to, amount } of log ?? []) {
+    if (first[from] === undefined || first[to] === undefined) return [];
+    first[from] += amount;
+    first[to] = (first[to] ?? 0) - amount;
+  }
+  if (Object.values(seen).some((balance) => balance < least)) return [];
+  let balances: Balances | undefined = first;
+  if (Object.values(first).some((balance) => balance < least)) return [];
+  for (const each of log ?? []) balances = balances && moved(balances, each);
+  return balances === undefined ? [] : [{ now: seen }];
+}
+
+function applyRegister(state: Json, operation: Operation): readonly Json[] {
+  const { f, input, output, outcome, applied } = operation;
+  const isCertain = outcome === 'ok';
+  switch (f) {
+    case 'read':
+      return !isCertain || equals(output, state) ? [state] : [];
+    case 'get': {
+      const isEmpty = output === '' && state === null;
+      return !isCertain || equals(output, state) || isEmpty ? [state] : [];
+    }
+    case 'write':
+    case 'put':
+      return [input];
+    case 'delete':
+      if (isCertain && !applied) return state === null ? [state] : [];
+      return [null];
+    case 'append':
+      if (state !== null && typeof state !== 'string') return isCertain ? [] : [state];
+      return [`${state ?? ''}${input as string}`];
+    case 'cas': {
+      const [from, to] = input as readonly [Json, Json];
+      const fits = equals(from, state);
+      if (isCertain && fits !== applied) return [];
+      return [fits ? to : state];
+    }
+    default:
+      throw new Error(`brute force does not support the function ${f}`);
+  }
+}
+
+function equals(a: Json, b: Json): boolean {
+  return a === b || JSON.stringify(a) === JSON.stringify(b);
+}
+
+/** A state is a string of sorted elements, such as `1;3;`. */
+function applySet(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
+  const has = (state as string).split(';').filter((each) => each !== '');
+  const join = (each: readonly string[]): string =>
+    each
+      .toSorted()
+      .map((one) => `${one};`)
+      .join('');
+  if (f === 'add') {
+    const added = JSON.stringify(input);
+    return [has.includes(added) ? state : join([...has, added])];
+  }
+  if (outcome === 'info') return [state];
+  const seen = ((output ?? []) as readonly Json[]).map((each) => JSON.stringify(each));
+  return join(seen) === state ? [state] : [];
+}
+
+function applyList(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
+  const text = (value: Json): string => `${JSON.stringify(value)};`;
+  if (f === 'append') return [(state as string) + text(input)];
+  if (outcome === 'info') return [state];
+  return ((output ?? []) as readonly Json[]).map(text).join('') === state ? [state] : [];
+}
+
+/** @param ends - returns the insertion and removal indexes for a given number of elements */
+function applyQueueOrStack(
+  state: Json,
+  { f, input, output, outcome }: Operation,
+  ends: (count: number) => readonly [number, number],
+): readonly Json[] {
+  const elements = state as readonly Json[];
+  const [putAt, takeAt] = ends(elements.length);
+  if (f === 'enqueue' || f === 'push') return [elements.toSpliced(putAt, 0, input)];
+  const rest = elements.toSpliced(takeAt, 1);
+  if (outcome === 'info') return [rest];
+  if (output === null) return elements.length === 0 ? [state] : [];
+  return elements.length > 0 && equals(elements[takeAt] ?? null, output) ? [rest] : [];
+}
+
+function applyBag(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
+  const elements = state as readonly Json[];
+  if (f === 'enqueue') return [[...elements, input].sort((a, b) => Number(a) - Number(b))];
+  if (outcome === 'ok' && output === null) return elements.length === 0 ? [state] : [];
+  // A crashed dequeue may have taken any element.
+  return elements.flatMap((element, at) =>
+    outcome === 'info' || equals(element, output) ? [elements.toSpliced(at, 1)] : [],
+  );
+}
+
+/** A state repeats the name of the owner once for each time that it holds the lock. */
+function applyReentrant(state: Json, { f, process }: Operation): readonly Json[] {
+  const holds = state as string;
+  const mine = `p${process} `;
+  if (holds !== '' && !holds.startsWith(mine)) return [];
+  if (f === 'acquire') return [holds + mine];
+  return holds === '' ? [] : [holds.slice(mine.length)];
+}
+
+/** A state is the last known token, with the owner if the lock is held: `7` or `7 of 3`. */
+function applyFenced(state: Json, operation: Operation): readonly Json[] {
+  const { f, process, output, outcome } = operation;
+  const [token, owner] = (state as string).split(' of ');
+  if (f === 'release') return owner === `${process}` ? [`${token}`] : [];
+  if (owner !== undefined) return [];
+  if (outcome === 'info') return [`${token} of ${process}`];
+  return Number(output) > Number(token) ? [`${Number(output)} of ${process}`] : [];
+}
+
+interface Lease {
+  /** The holder's token, or null if the lock is free. A string is an unknown token above `last`. */
+  readonly holder: number | string | null;
+  readonly mayExpire: boolean;
+  readonly last: number;
+}
+
+/** Time passes before every operation, so a lease with a time limit may or may not have expired. */
+function applyLease(state: Json, operation: Operation): readonly Json[] {
+  const lease = state as unknown as Lease;
+  const expired = { ...lease, holder: null, mayExpire: false };
+  return [lease, ...(lease.mayExpire ? [expired] : [])]
+    .flatMap((each) => applyToLease(each, operation))
+    .map(({ holder, mayExpire, last }) => ({ holder, mayExpire, last }));
+}
+
+function applyToLease(lease: Lease, operation: Operation): readonly Lease[] {
+  const { f, input, output, outcome, applied, id } = operation;
+  const isCrashed = outcome === 'info';
+  if (f === 'acquire') {
+    if (lease.holder !== null) return isCrashed || !applied ? [lease] : [];
+    if (!applied) return [];
+    const mayExpire = input !== null;
+    if (isCrashed) return [{ ...lease, holder: `of ${id}`, mayExpire }];
+    const token = Number(output);
+    return token > lease.last ? [{ holder: token, mayExpire, last: token }] : [];
+  }
+  const [token, time] = f === 'renew' ? (input as readonly [Json, Json]) : [input, null];
+  const named = Number(token);
+  const canBeHeld = typeof lease.holder === 'string' ? named > lease.last : lease.holder === named;
+  const canBeOther = lease.holder !== named;
+  const rest = { mayExpire: time !== null, last: named };
+  const accepted = { ...rest, holder: f === 'renew' ? named : null };
+  if (isCrashed) return canBeHeld ? [lease, accepted] : [lease];
+  if (applied) return canBeHeld ? [accepted] : [];
+  return canBeOther ? [lease] : [];
+}
+
+/** Conditions apply to the previous state. A crashed transaction has no result to check. */
+function applyConditional(state: Json, operation: Operation): readonly Json[] {
+  const { input, output, outcome, applied } = operation;
+  const cells = JSON.parse(state as string) as Record<string, Json>;
+  const microOps = input as readonly (readonly [string, string, Json])[];
+  const holds = microOps.every(
+    ([verb, key, value]) => verb !== 'if' || equals(cells[key] ?? null, value),
+  );
+  if (outcome === 'ok' && holds !== applied) return [];
+  if (!holds) return [state];
+  const results = output as typeof microOps;
+  for (const [at, [verb, key, value]] of microOps.entries()) {
+    if (verb === 'write') cells[key] = value;
+    if (verb === 'delete') delete cells[key];
+    const isRead = verb === 'read' && outcome === 'ok';
+    if (isRead && !equals(cells[key] ?? null, results[at]?.[2] ?? null)) return [];
+  }
+  const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return [JSON.stringify(Object.fromEntries(sorted))];
+}
+
+function applyTransaction(state: Json, operation: Operation): readonly Json[] {
+  const { input, output, outcome } = operation;
+  const cells = JSON.parse(state as string) as Record<string, Json>;
+  const micros = (outcome === 'ok' ? output : input) as readonly (readonly [
+    string,
+    string,
+    Json,
+  ])[];
+  for (const [f, key, value] of micros) {
+    if (f === 'write') cells[key] = value;
+    else if (outcome === 'ok' && key in cells && !equals(cells[key] ?? null, value)) return [];
+    // A key that was never written may be read as null or as 0.
+    else if (outcome === 'ok' && !(key in cells) && value !== null && value !== 0) return [];
+  }
+  const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return [JSON.stringify(Object.fromEntries(sorted))];
+}

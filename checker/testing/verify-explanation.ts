@@ -1,0 +1,668 @@
+import type { HistoryEvent, Json } from '../history/history.ts';
+
+/** An operation as recorded in the events, with any outcome. */
+interface RecordedOp {
+  readonly f: string;
+  readonly process: number;
+  readonly input: Json;
+  readonly output: Json;
+  /** The invocation time in milliseconds. */
+  readonly begin: number;
+  /** The completion time in milliseconds, or Infinity if the outcome is unknown. */
+  readonly end: number;
+  readonly type: 'ok' | 'fail' | 'info';
+  readonly applied: boolean;
+  readonly node: string | undefined;
+  readonly servedBy: string | undefined;
+}
+
+/** The capture groups of a match. A group that did not take part is an empty string. */
+type Groups = readonly [...Four, ...Four, ...Four, ...Four, ...string[]];
+type Four = readonly [string, string, string, string];
+
+type ClaimCheck = (groups: Groups, ops: readonly RecordedOp[]) => boolean;
+
+const skip = (groups: Groups, count: number) => groups.slice(count) as unknown as Groups;
+
+const same = (a: Json | undefined, b: Json | undefined): boolean =>
+  JSON.stringify(a) === JSON.stringify(b);
+
+/** Parses a value as explanations print it. */
+const parseValue = (text: string): Json =>
+  text === 'null (absent)' ? null : (JSON.parse(text) as Json);
+
+/** Pairs the events of one object into operations. */
+function pairEvents(events: readonly HistoryEvent[]): readonly RecordedOp[] {
+  return events.flatMap((event, at): RecordedOp[] => {
+    const { type, process, f, value, node } = event;
+    if (type !== 'invoke' || process === 'nemesis') return [];
+    const after = events.slice(at + 1).find((each) => each.process === process);
+    const begin = event.time / 1e6;
+    const invocation = { f, process, input: value, begin, node, servedBy: after?.servedBy };
+    if (after === undefined || after.type === 'info' || after.type === 'invoke') {
+      return [{ ...invocation, output: null, end: Infinity, type: 'info', applied: true }];
+    }
+    const { time, value: output, applied = true } = after;
+    return [{ ...invocation, output, end: time / 1e6, type: after.type, applied }];
+  });
+}
+
+/** Returns the value that the operation writes or inserts, if any. */
+function written({ f, input }: RecordedOp): Json | undefined {
+  if (f === 'cas') return (input as readonly Json[])[1];
+  if (f === 'delete') return null;
+  return ['write', 'put', 'enqueue', 'push', 'add', 'append'].includes(f) ? input : undefined;
+}
+
+/** Returns the value that the operation read, took or expected, if any. */
+function observed({ f, input, output }: RecordedOp): Json | undefined {
+  if (f === 'cas') return (input as readonly Json[])[0];
+  return ['read', 'get', 'dequeue', 'pop'].includes(f) ? output : undefined;
+}
+
+const mayHaveApplied = ({ type, applied }: RecordedOp): boolean => type !== 'fail' && applied;
+const isAcknowledged = (each: RecordedOp): boolean => each.type === 'ok' && each.applied;
+const millisecond = (text: string): number => Math.round(Number(text) * 1000);
+
+const INVOKED_BY = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
+const COMPLETED_AT = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
+const OF_KEY = String.raw`(?: of key \S+)?`;
+const OPERATION = String.raw`(\w+)${OF_KEY} ${INVOKED_BY}`;
+const GAP = String.raw`(?: \((\d+(?:\.\d+)?) (ms|s) earlier\))?`;
+const CAUSES = ': either a dirty read, or a timeout that was recorded as a failure';
+const FIRST_FAILED = String.raw`(?:\((the first )?${INVOKED_BY}\))`;
+
+/** Finds the operation that a process invoked at a time. */
+function findInvoked(
+  ops: readonly RecordedOp[],
+  f: string,
+  process: string,
+  time: string,
+): RecordedOp {
+  const found = ops.find(
+    (each) => each.f === f && each.process === Number(process) && each.begin === millisecond(time),
+  );
+  if (found === undefined) throw new Error(`process ${process} invoked no ${f} at ${time}`);
+  return found;
+}
+
+/** Finds the successful operation of a process that completed at a time. */
+function findCompleted(ops: readonly RecordedOp[], time: string, process: string): RecordedOp {
+  const found = ops.find(
+    (each) => each.process === Number(process) && each.end === millisecond(time),
+  );
+  if (found?.type !== 'ok') throw new Error(`process ${process} received no response at ${time}`);
+  return found;
+}
+
+function isGap(from: RecordedOp, to: RecordedOp, count: string, unit: string): boolean {
+  const ms = to.begin - from.end;
+  return count === '' || Math.abs(Number(count) * (unit === 's' ? 1000 : 1) - ms) <= ms / 100;
+}
+
+/** The start of an explanation: an operation and the value that it observed. */
+const SUBJECT = String.raw`${OPERATION} (?:(found no value)|(returned element|returned) (.+?)|(?:of (.+?) )?was acknowledged at (\d+\.\d{3}) s and expected (.+?))`;
+
+interface Subject {
+  readonly it: RecordedOp;
+  readonly value: Json;
+}
+
+function parseSubject(ops: readonly RecordedOp[], groups: Groups): Subject {
+  const [f, process, time, absent, verb, value] = groups;
+  const it = findInvoked(ops, f, process, time);
+  const [, , , , , , input, end, expected] = groups;
+  if (it.type !== 'ok') throw new Error('the operation did not complete successfully');
+  if (absent !== '') return { it, value: assertResult(it.output === null, null) };
+  if (expected !== '') {
+    const stated = parseValue(expected);
+    const isTrue = same(it.input, parseValue(input)) && it.end === millisecond(end);
+    return { it, value: assertResult(isTrue && same(observed(it), stated), stated) };
+  }
+  const actual = parseValue(value);
+  const isTrue = verb === 'returned element' ? holds(it.output, actual) : same(it.output, actual);
+  return { it, value: assertResult(isTrue, actual) };
+}
+const SUBJECT_GROUPS = 9;
+
+function holds(elements: Json, element: Json): boolean {
+  return Array.isArray(elements) && elements.some((each) => same(each as Json, element));
+}
+
+function assertResult<T>(isTrue: boolean, value: T): T {
+  if (!isTrue) throw new Error('the operation did not return the stated result');
+  return value;
+}
+
+/** Verifies which failed operation a clause names first, and whether there were several. */
+function verifyFailedClause(
+  ops: readonly RecordedOp[],
+  groups: readonly string[],
+  matches: (each: RecordedOp) => boolean,
+): boolean {
+  const [several = '', process = '', time = ''] = groups;
+  const all = ops.filter((each) => !mayHaveApplied(each) && matches(each));
+  const [first] = all;
+  const isFirst = first?.process === Number(process) && first.begin === millisecond(time);
+  return isFirst && all.length > 1 === (several !== '');
+}
+
+const sum = (all: readonly RecordedOp[]): number =>
+  all.reduce((total, { f, input }) => total + (f === 'read' ? 0 : Number(input)), 0);
+
+const accountName = (name: Json): string =>
+  typeof name === 'string' ? name : JSON.stringify(name);
+
+/** Returns the balance of each account that a read returned. */
+function balances({ output }: RecordedOp): ReadonlyMap<string, Json> {
+  const pairs = Array.isArray(output)
+    ? (output as readonly (readonly [Json, Json])[])
+    : Object.entries(output ?? {});
+  return new Map(pairs.map(([account, balance]) => [accountName(account), balance]));
+}
+
+/** Returns the total of all accounts. A read may return only the total. */
+const totalOf = (it: RecordedOp): number =>
+  typeof it.output === 'number'
+    ? it.output
+    : [...balances(it).values()].reduce<number>((total, each) => total + Number(each), 0);
+
+const accountOf = (text: string): string => accountName(parseValue(text));
+
+const PRIOR_STATE = String.raw`earlier operations had ended in state (.+?)`;
+const FAILED = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed|unapplied) (?:\w+ )?operations)`;
+const UNCOUNTED = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED}${CAUSES})?`;
+
+const returnedSameNumber: ClaimCheck = ([f1, p1, t1, number, f2, p2, t2], ops) => {
+  const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+  return both[0] !== both[1] && both.every((each) => each.output === Number(number));
+};
+
+const didComplete: ClaimCheck = ([f, p, t], ops) => findInvoked(ops, f, p, t).type === 'ok';
+
+/** Each form of explanation: actual name, actual pattern, and the check that actual claims are true. */
+const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
+  [
+    'unwritten value',
+    `${SUBJECT}, but (?:${PRIOR_STATE}, and )?no (?:deletion|\\w+ of .+?) had been invoked (by then|since)`,
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
+      const [left, when] = skip(groups, SUBJECT_GROUPS);
+      const makers = ops.filter((each) => each.begin < it.end && same(written(each), value));
+      if (when === 'by then') return makers.length === 0;
+      // "Since" has no stated time, so check that all writes were invoked before this operation and
+      // that the stated state is possible.
+      const last = Math.max(-1, ...makers.map(({ begin }) => begin));
+      const state = left === 'absent' ? null : parseValue(left);
+      const isState = state === null || ops.some((each) => same(written(each), state));
+      return last < it.begin && isState && !same(state, value);
+    },
+  ],
+  [
+    'only failed writes',
+    `${SUBJECT}, (?:which|but) only ${FAILED} had \\w+(?: it)? ${FIRST_FAILED}${CAUSES}`,
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
+      const matches = (each: RecordedOp): boolean =>
+        each.begin < it.end && same(written(each), value);
+      const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
+      return others.length === 0 && verifyFailedClause(ops, skip(groups, SUBJECT_GROUPS), matches);
+    },
+  ],
+  [
+    'only failed writes since the cut',
+    `${SUBJECT}, but ${PRIOR_STATE}, and since then only ${FAILED} had \\w+ (?:.+?) ${FIRST_FAILED}${CAUSES}`,
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
+      const [, , process, time] = skip(groups, SUBJECT_GROUPS);
+      const first = ops.find(
+        (each) => each.begin === millisecond(time) && each.process === Number(process),
+      );
+      if (first === undefined || mayHaveApplied(first) || !same(written(first), value))
+        return false;
+      return !ops.some(
+        (each) =>
+          mayHaveApplied(each) &&
+          each.begin > first.begin &&
+          each.begin < it.end &&
+          same(written(each), value),
+      );
+    },
+  ],
+  [
+    'overwritten value',
+    `${SUBJECT}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` +
+      `found absent)) ${COMPLETED_AT}${GAP}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` +
+      'a response to process (\\d+))?',
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
+      const [what, how, absent, time, process, gap, unit] = skip(groups, SUBJECT_GROUPS);
+      const [there, thereTime, thereProcess] = skip(groups, SUBJECT_GROUPS + 7);
+      const other = findCompleted(ops, time, process);
+      const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
+      const isTrue =
+        how === 'acknowledged' ? same(written(other), newer) : same(observed(other), newer);
+      if (there !== '') {
+        const earlier = findCompleted(ops, thereTime, thereProcess);
+        if (!same(parseValue(there), value) || earlier.end > other.end) return false;
+        if (!same(observed(earlier), value) && !same(written(earlier), value)) return false;
+      }
+      return isTrue && other.end < it.begin && !same(newer, value) && isGap(other, it, gap, unit);
+    },
+  ],
+  [
+    'double CAS',
+    `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` +
+      'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but the register was in that state only ' +
+      `once(?: since ${PRIOR_STATE})?`,
+    (groups, ops) => {
+      const [f1, p1, t1, , , f2, p2, t2] = groups;
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+      const [text, left] = skip(groups, 10);
+      const value = parseValue(text);
+      const until = Math.max(...both.map(({ end }) => end));
+      const makers = ops.filter(
+        (each) => mayHaveApplied(each) && each.begin < until && same(written(each), value),
+      );
+      const isTrue = both.every((each) => isAcknowledged(each) && same(observed(each), value));
+      if (left === '') return isTrue && makers.length + (value === null ? 1 : 0) === 1;
+      // "Since" has no stated time, so count only the writes invoked after the first CAS completed.
+      const state = left === 'absent' ? null : parseValue(left);
+      const later = makers.filter((each) => each.begin > Math.min(...both.map(({ end }) => end)));
+      return isTrue && (same(state, value) ? later.length === 0 : later.length <= 1);
+    },
+  ],
+  [
+    'duplicate take',
+    `(\\w+)${OF_KEY} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
+      `invoked only (once|\\d+ times)${UNCOUNTED}`,
+    (groups, ops) => {
+      const [take, text, takers] = groups;
+      const value = parseValue(text);
+      const takes = [...takers.matchAll(new RegExp(COMPLETED_AT, 'g'))].map(
+        ([, time = '', process = '']) => findCompleted(ops, time, process),
+      );
+      const [put, times, beside] = skip(groups, 7);
+      const until = Math.max(...takes.map(({ end }) => end));
+      const isPut = (each: RecordedOp): boolean =>
+        each.f === put && each.begin < until && same(each.input, value);
+      const count = ops.filter((each) => mayHaveApplied(each) && isPut(each)).length;
+      const failed = ops.filter((each) => !mayHaveApplied(each) && isPut(each)).length;
+
+      const stated = times === 'once' ? 1 : Number.parseInt(times, 10);
+      const isTaken = takes.every((each) => each.f === take && same(each.output, value));
+      return isTaken && takes.length > stated && stated === count && failed === Number(beside);
+    },
+  ],
+  [
+    'false empty',
+    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${GAP}, and ` +
+      '(no other \\w+ can have removed that value by then|the only other \\w+ invoked by then ' +
+      'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' +
+      `value|only ${FAILED} can have removed that value by then ${FIRST_FAILED})`,
+    (groups, ops) => {
+      const [f, p, t, put, text, time, process, gap, unit] = groups;
+      const empty = findInvoked(ops, f, p, t);
+      const inside = findCompleted(ops, time, process);
+      const value = parseValue(text);
+      const takes = (each: RecordedOp): boolean =>
+        each.f === f && each !== empty && each.begin < empty.end;
+      const isOut = ops.some(
+        (each) =>
+          takes(each) && mayHaveApplied(each) && (each.type === 'info' || same(each.output, value)),
+      );
+      const matches = (each: RecordedOp): boolean => takes(each) && each.begin > inside.begin;
+      const failed = ops.filter((each) => !mayHaveApplied(each) && matches(each));
+      const [stated, others, ...failedGroups] = skip(groups, 9);
+      // The count includes every invoked take, whatever actual outcome.
+      const count = stated.startsWith('no other') ? 0 : others === '' ? 1 : Number(others);
+      const isTrue = stated.startsWith('only')
+        ? verifyFailedClause(ops, failedGroups, matches)
+        : failed.length === 0 && (count === 0 || ops.filter(takes).length === count);
+      return (
+        empty.output === null &&
+        inside.f === put &&
+        same(inside.input, value) &&
+        inside.end < empty.begin &&
+        isGap(inside, empty, gap, unit) &&
+        !isOut &&
+        isTrue
+      );
+    },
+  ],
+  [
+    'reordered values',
+    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
+      `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT}`,
+    (groups, ops) => {
+      const [f, p, t, first, put, second, time, process, again, lateTime, lateProcess] = groups;
+      const soon = findInvoked(ops, f, p, t);
+      const older = findCompleted(ops, time, process);
+      const late = findCompleted(ops, lateTime, lateProcess);
+      const newer = ops.filter(
+        (each) => mayHaveApplied(each) && each.f === put && same(each.input, parseValue(first)),
+      );
+      return (
+        same(soon.output, parseValue(first)) &&
+        first === again &&
+        older.f === put &&
+        same(older.input, parseValue(second)) &&
+        same(late.output, parseValue(second)) &&
+        late.begin > soon.end &&
+        newer.every((each) => each.begin > older.end)
+      );
+    },
+  ],
+  [
+    'skipped value',
+    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
+      '(.+?) was invoked, and the older value had not been dequeued(?:: all other dequeues ' +
+      'invoked by then \\((\\d+)\\) returned different values)?',
+    (groups, ops) => {
+      const [f, p, t, text, put, left, time, process, , others] = groups;
+      const late = findInvoked(ops, f, p, t);
+      const older = findCompleted(ops, time, process);
+      const newer = ops.filter(
+        (each) => mayHaveApplied(each) && each.f === put && same(each.input, parseValue(text)),
+      );
+      const rest = ops.filter((each) => each.f === f && each !== late && each.begin < late.end);
+      return (
+        same(late.output, parseValue(text)) &&
+        same(older.input, parseValue(left)) &&
+        newer.every((each) => each.begin > older.end) &&
+        rest.length === Number(others) &&
+        rest.every(
+          (each) => each.type === 'ok' && each.output !== null && !same(each.output, older.input),
+        )
+      );
+    },
+  ],
+  [
+    'duplicate element',
+    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${UNCOUNTED}`,
+    (groups, ops) => {
+      const [f, p, t, text, put, beside] = groups;
+      const read = findInvoked(ops, f, p, t);
+      const value = parseValue(text);
+      const isPut = (each: RecordedOp): boolean =>
+        each.f === put && each.begin < read.end && same(each.input, value);
+      const times = (read.output as readonly Json[]).filter((each) => same(each, value)).length;
+      const failed = ops.filter((each) => !mayHaveApplied(each) && isPut(each)).length;
+
+      return (
+        times > 1 &&
+        failed === Number(beside) &&
+        ops.filter((each) => mayHaveApplied(each) && isPut(each)).length === 1
+      );
+    },
+  ],
+  [
+    'lost element',
+    `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` +
+      `acknowledged|that value had been read) ${COMPLETED_AT}${GAP}`,
+    (groups, ops) => {
+      const [f, p, t, text, put, time, process, gap, unit] = groups;
+      const read = findInvoked(ops, f, p, t);
+      const before = findCompleted(ops, time, process);
+      const value = parseValue(text);
+      const was =
+        put === '' ? holds(before.output, value) : before.f === put && same(before.input, value);
+      return (
+        was &&
+        !holds(read.output, value) &&
+        before.end < read.begin &&
+        isGap(before, read, gap, unit)
+      );
+    },
+  ],
+  [
+    'sum too low',
+    `${OPERATION} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` +
+      `earlier, the last ${COMPLETED_AT}(?:, and this operation added (\\d+))?`,
+    (groups, ops) => {
+      const [f, p, t, output, count, all, time, process, own] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const before = ops.filter(
+        (each) => isAcknowledged(each) && each.f !== 'read' && each.end < it.begin,
+      );
+      const last = findCompleted(ops, time, process);
+      const actual = f === 'read' ? 0 : Number(it.input);
+      return (
+        it.output === Number(output) &&
+        before.length === Number(count) &&
+        sum(before) === Number(all) &&
+        before.every((each) => each.end <= last.end) &&
+        actual === Number(own) &&
+        Number(output) < sum(before) + actual
+      );
+    },
+  ],
+  [
+    'sum too high',
+    `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
+      `had been invoked by then${UNCOUNTED}`,
+    (groups, ops) => {
+      const [f, p, t, output, count, most, beside] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const invoked = ops.filter((each) => each.f !== 'read' && each.begin < it.end);
+      const done = invoked.filter((each) => mayHaveApplied(each));
+      const failed = invoked.filter((each) => !mayHaveApplied(each) && Number(each.input) > 0);
+
+      return (
+        it.output === Number(output) &&
+        sum(done) === Number(most) &&
+        done.length === Number(count) &&
+        failed.length === Number(beside) &&
+        Number(output) > Number(most)
+      );
+    },
+  ],
+  [
+    'duplicate sum',
+    `${OPERATION} returned (-?\\d+), and so did ${OPERATION}: one increment was lost`,
+    returnedSameNumber,
+  ],
+  [
+    'two lock holders',
+    `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` +
+      `${FAILED} had been invoked ${FIRST_FAILED})`,
+    (groups, ops) => {
+      const [f1, p1, t1, f2, p2, t2, ...failedGroups] = groups;
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+      const until = Math.max(...both.map(({ end }) => end));
+      const matches = (each: RecordedOp): boolean => each.f === 'release' && each.begin < until;
+      const isTrue =
+        failedGroups[1] === ''
+          ? !ops.some(matches)
+          : verifyFailedClause(ops, failedGroups, matches);
+      return (
+        both.every(isAcknowledged) &&
+        isTrue &&
+        !ops.some((each) => mayHaveApplied(each) && matches(each))
+      );
+    },
+  ],
+  [
+    'release without acquire',
+    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED} had ` +
+      `been invoked by then ${FIRST_FAILED})`,
+    (groups, ops) => {
+      const [f, p, t, ...failedGroups] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const matches = (each: RecordedOp): boolean => each.f === 'acquire' && each.begin < it.end;
+      const isTrue =
+        failedGroups[1] === ''
+          ? !ops.some(matches)
+          : verifyFailedClause(ops, failedGroups, matches);
+      return (
+        isAcknowledged(it) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each))
+      );
+    },
+  ],
+  [
+    'acquire while held',
+    `${OPERATION} succeeded, but earlier operations had left the lock held(?: by process ` +
+      `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED} had been invoked ` +
+      `since ${FIRST_FAILED})`,
+    (groups, ops) => {
+      const [f, p, t, owner, , refusedBy, refusedAt] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const acquires = ops.filter(
+        (each) =>
+          each.f === 'acquire' &&
+          mayHaveApplied(each) &&
+          each !== it &&
+          each.begin < it.end &&
+          (owner === '' || each.process === Number(owner)),
+      );
+      // Some process acquired the lock, and no release took effect after that.
+      const isSince = (since: RecordedOp): boolean => {
+        const releases = ops.filter(
+          (each) => each.f === 'release' && each.begin > since.end && each.begin < it.end,
+        );
+        const isTrue =
+          refusedBy === '' || releases.some((each) => each.begin === millisecond(refusedAt));
+        return isTrue && !releases.some(mayHaveApplied);
+      };
+      return isAcknowledged(it) && acquires.some(isSince);
+    },
+  ],
+  [
+    'duplicate token',
+    `${OPERATION} returned token (\\d+), and so did ${OPERATION}`,
+    returnedSameNumber,
+  ],
+  ['duplicate id', `${OPERATION} returned (\\d+), and so did ${OPERATION}`, returnedSameNumber],
+  [
+    'decreasing token',
+    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${GAP}: fencing ` +
+      'tokens must increase',
+    (groups, ops) => {
+      const [f, p, t, token, before, time, process, gap, unit] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const other = findCompleted(ops, time, process);
+      return (
+        it.output === Number(token) &&
+        other.output === Number(before) &&
+        Number(before) > Number(token) &&
+        other.end < it.begin &&
+        isGap(other, it, gap, unit)
+      );
+    },
+  ],
+  ['rejected in the prior state', `${OPERATION}: .+; ${PRIOR_STATE}`, didComplete],
+  [
+    'aborted read',
+    `${OPERATION} read (.+?) from (.+?), which only ${FAILED} had written ${FIRST_FAILED}${CAUSES}`,
+    (groups, ops) => {
+      const [f, p, t, value, key, ...failedGroups] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const has = (parts: Json, word: string): boolean =>
+        holds(parts, [word, parseValue(key), parseValue(value)]);
+      const matches = (each: RecordedOp): boolean =>
+        each.begin < it.end && has(each.input, 'write');
+      const isWritten = ops.some((each) => mayHaveApplied(each) && matches(each));
+      return has(it.output, 'read') && !isWritten && verifyFailedClause(ops, failedGroups, matches);
+    },
+  ],
+  [
+    'wrong bank total',
+    `${OPERATION} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` +
+      `completed ${COMPLETED_AT})?`,
+    (groups, ops) => {
+      const [f, p, t, all, expected, time, process] = groups;
+      const isKnown =
+        time === '' || totalOf(findCompleted(ops, time, process)) === Number(expected);
+      return totalOf(findInvoked(ops, f, p, t)) === Number(all) && all !== expected && isKnown;
+    },
+  ],
+  [
+    'overdrawn account',
+    `${OPERATION} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
+    (groups, ops) => {
+      const [f, p, t, balance, account] = groups;
+      return balances(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
+    },
+  ],
+  [
+    'new or missing account',
+    `${OPERATION} (returned|did not return) account (.+?), which is (?:missing from|present in) ` +
+      `(?:the initial balances|the read completed ${COMPLETED_AT})`,
+    (groups, ops) => {
+      const [f, p, t, verb, account, time, process] = groups;
+      const name = accountOf(account);
+      const isFound = verb === 'returned';
+      const isKnown =
+        time === '' || balances(findCompleted(ops, time, process)).has(name) === !isFound;
+      return balances(findInvoked(ops, f, p, t)).has(name) === isFound && isKnown;
+    },
+  ],
+  [
+    'wrong transaction total',
+    `${OPERATION} read .+, but (?:the \\d+ accounts? must total \\d+: .*|no transaction writes ` +
+      'that value to that key)',
+    didComplete,
+  ],
+  [
+    'generic',
+    `(?:this operation|these (\\d+) operations)${OF_KEY} cannot be linearized: (.+)`,
+    ([count, list], ops) => {
+      const spans = [...list.matchAll(/ by process (\d+) \((\d+\.\d{3}) s to (\d+\.\d{3}) s\)/g)];
+      const more = Number(/\), and (\d+) more/.exec(list)?.[1] ?? 0);
+      const areTrue = spans.every(([, process = '', begin = '', end = '']) => {
+        const it = findCompleted(ops, end, process);
+        return it.begin === millisecond(begin);
+      });
+      return areTrue && spans.length + more === Number(count === '' ? 1 : count);
+    },
+  ],
+];
+
+const PATTERNS = EXPLANATION_FORMS.map(([name, pattern, check]) => ({
+  name,
+  pattern: new RegExp(`^${pattern}$`),
+  check,
+}));
+
+/** Verifies the node names in an explanation and removes them. Throws if one is wrong. */
+function stripNodes(text: string, ops: readonly RecordedOp[]): string {
+  const pattern = new RegExp(
+    `(${INVOKED_BY}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`,
+    'g',
+  );
+  return text.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {
+    const [mention = '', process, begin = '', end = '', endProcess = '', node, servedBy] = groups;
+    const it =
+      process === undefined
+        ? findCompleted(ops, end, endProcess)
+        : ops.find((each) => each.begin === millisecond(begin));
+    if (it?.node === node && (servedBy === undefined || it?.servedBy === servedBy)) return mention;
+    throw new Error(`the explanation names the wrong node (${mention}): ${text}`);
+  });
+}
+
+/**
+ * Parses an explanation and verifies actual claims against the events. The verifier shares no code
+ * with the generator of explanations.
+ *
+ * @param events - the events of one object, with strictly increasing whole-millisecond times
+ * @returns the name of the explanation's form
+ * @throws if a claim is false, or if the explanation has an unknown form
+ */
+export function verifyExplanation(text: string, events: readonly HistoryEvent[]): string {
+  const ops = pairEvents(events);
+  const bare = stripNodes(text, ops);
+  for (const { name, pattern, check } of PATTERNS) {
+    const found = pattern.exec(bare);
+    if (found === null) continue;
+    const groups = Array.from(found.slice(1), (group: string | undefined) => group ?? '');
+    let why = 'the explanation is false';
+    try {
+      if (check(groups as unknown as Groups, ops)) return name;
+    } catch (cause) {
+      why = cause instanceof Error ? cause.message : String(cause);
+    }
+    throw new Error(`${why} (${name}): ${text}`);
+  }
+  throw new Error(`the explanation matches no known form: ${text}`);
+}

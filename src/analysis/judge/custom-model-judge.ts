@@ -1,0 +1,80 @@
+import { STANDARD_INPUT } from '../histories/source.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
+import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
+import { modelFaultError } from './choose-model.ts';
+import { WATCH_SLOTS, type CustomModelThread } from './custom-model-messages.ts';
+
+const PROGRAM = new URL('./custom-model-thread.ts', import.meta.url);
+/** Models return within microseconds, so a call that takes this long is an infinite loop. */
+const MODEL_CALL_TIMEOUT_NS = 5 * SECOND;
+const WATCHDOG_INTERVAL_MS = 250;
+const HEAP_MEBIBYTES_MAX = 4096;
+
+export interface CustomModelOptions extends Omit<AnalysisRequest, 'now'> {
+  /** The time limit for one call of the model. Default 5 s. */
+  readonly answerLimitNs?: number;
+}
+
+/**
+ * Like `analyze`, with the custom model in the file `model`. The model runs in its own thread
+ * because it may throw, hang, exit or run out of memory.
+ *
+ * @throws UserError like `analyze` and `loadModelFile`; GONG-E109, naming the operation, if the
+ *   model fails
+ */
+export async function judgeWithCustomModel(
+  model: string,
+  {
+    signal,
+    answerLimitNs = MODEL_CALL_TIMEOUT_NS,
+    onRead,
+    onProgress,
+    ...request
+  }: CustomModelOptions,
+): Promise<ModelAnalysis> {
+  const { name } = request;
+  const watch = new Int32Array(new SharedArrayBuffer(8));
+  await using thread = new Thread<CustomModelThread>(PROGRAM, {
+    name: 'custom model checker',
+    hasStdin: request.paths.includes(STANDARD_INPUT),
+    heapMebibytesMax: HEAP_MEBIBYTES_MAX,
+    onProgress(message) {
+      if (message.type === 'read') onRead?.(message.read);
+      else onProgress?.(message.progress);
+    },
+  });
+  const interrupt = (): void => thread.notify('interrupt');
+  signal?.addEventListener('abort', interrupt);
+  const guard = startWatchdog(watch, answerLimitNs, () => thread.setResponseTimeout(0));
+  try {
+    return await thread.request({ model, request, watch });
+  } catch (error) {
+    if (!(error instanceof ThreadLostError)) throw error;
+    const operation = Atomics.load(watch, WATCH_SLOTS.operation);
+    // Only the thread knows line numbers, so the error names the event's position instead.
+    const where = operation === 0 ? name : `${name}, event ${operation}`;
+    const late = `the model did not return within ${answerLimitNs / SECOND} s`;
+    throw modelFaultError({ where, model, why: error.reason === 'time' ? late : error.message });
+  } finally {
+    clearInterval(guard);
+    signal?.removeEventListener('abort', interrupt);
+  }
+}
+
+/** Calls `late` when a single call of the model takes longer than the limit. */
+function startWatchdog(watch: Int32Array, limitNs: number, late: () => void): NodeJS.Timeout {
+  let calls = -1;
+  let since = 0;
+  return setInterval(() => {
+    const now = performance.now();
+    const isInCall = Atomics.load(watch, WATCH_SLOTS.operation) !== 0;
+    const seen = Atomics.load(watch, WATCH_SLOTS.calls);
+    if (!isInCall || seen !== calls) {
+      calls = seen;
+      since = now;
+    } else if ((now - since) * 1e6 > limitNs) {
+      late();
+    }
+  }, WATCHDOG_INTERVAL_MS);
+}

@@ -1,0 +1,358 @@
+import { setImmediate } from 'node:timers/promises';
+import {
+  decideKey,
+  findMalformed,
+  groupByKey,
+  MODELS,
+  operationsOf,
+  pickColumns,
+  REJECTED,
+  rowsByKey,
+  Table,
+  withPlainTexts,
+  type Beginning,
+  type Budget,
+  type Columns,
+  type Json,
+  type Model,
+  type Operation,
+} from '../../../checker/linearizability.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { plural } from '../../lib/text.ts';
+import { applyInitialStates, acceptsInitialStates } from './initial-states.ts';
+import type { InitialState, InitialStates, HistoryReadSettings } from '../histories/read.ts';
+
+/** For histories with more operations, only the invalid keys are rechecked. */
+const FULL_RECHECK_OPERATIONS_MAX = 20_000;
+/** Limits on the number of invalid keys that are rechecked (smallest first) and on their size. */
+const RECHECKED_KEYS_MAX = 8;
+const OPERATIONS_MAX = 5_000;
+/** Valid histories with more operations are not rechecked with other models. */
+const VALID_RECHECK_OPERATIONS_MAX = 2_000;
+/** The maximum number of initial states tried per key. */
+const INITIAL_STATES_MAX = 16;
+/** The maximum number of keys for which a hint suggests individual initial states. */
+const SUGGESTED_KEYS_MAX = 3;
+/** The hint search may use this fraction of the time budget, up to an absolute limit. */
+const BUDGET_SHARE = 0.05;
+const LIMIT_NS = 3 * SECOND;
+const YIELD_INTERVAL_NS = 20 * MILLISECOND;
+
+/** The history that was checked, with its model, verdict and limits. */
+export interface HintContext {
+  /** The history as read, keyed as the model requires. */
+  readonly columns: Columns;
+  readonly model: Model;
+  /** Infers the model again, since a flag may change it. Undefined if the user chose the model. */
+  readonly guess: ((columns: Columns, states: InitialStates | undefined) => Model) | undefined;
+  readonly reading: HistoryReadSettings | undefined;
+  readonly valid: boolean;
+  /** The invalid keys; `undefined` stands for operations without a key. */
+  readonly failed: ReadonlySet<string | undefined>;
+  readonly budgetNs: number;
+  readonly memoryBytesMax: number;
+  readonly now: () => number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** An alternative interpretation of the history, and the flags that select it. */
+interface AlternativeReading {
+  readonly flags: string;
+  /** Completes the hint "linearizable …", for example `if every object starts as 0`. */
+  readonly condition: string;
+  readonly model?: Model;
+  readonly states?: InitialStates;
+  readonly values?: 'text';
+}
+
+/**
+ * Returns hints about flags that would change the verdict, because many first checks fail only for
+ * lack of a flag. For an invalid history, the flags make invalid keys linearizable; for a valid
+ * history with an inferred model, the hint is a stricter model that it violates. Every hint is
+ * verified, within a small part of the budget.
+ */
+export async function findHints(judged: HintContext): Promise<readonly string[]> {
+  const search = new HintSearch(judged);
+  return judged.valid ? search.findStricterModel() : search.findFixingFlags();
+}
+
+class HintSearch {
+  readonly #judged: HintContext;
+  readonly #budget: Budget;
+  /** The operations to recheck: the entire history, or some of the invalid keys. */
+  readonly #columns: Columns;
+  readonly #isWhole: boolean;
+  #turnEnds: number;
+
+  constructor(judged: HintContext) {
+    const { columns, now, budgetNs, memoryBytesMax } = judged;
+    const deadlineNs = now() + Math.min(LIMIT_NS, BUDGET_SHARE * budgetNs);
+    this.#judged = judged;
+    this.#budget = { now, deadlineNs, memoryBytesMax: memoryBytesMax / 8 };
+    this.#turnEnds = now() + YIELD_INTERVAL_NS;
+    this.#isWhole = columns.size <= FULL_RECHECK_OPERATIONS_MAX;
+    this.#columns = this.#isWhole ? columns : selectInvalidKeys(judged);
+  }
+
+  async findStricterModel(): Promise<readonly string[]> {
+    const { guess, model, columns } = this.#judged;
+    if (guess === undefined || columns.size > VALID_RECHECK_OPERATIONS_MAX) return [];
+    for (const other of this.#otherModels()) {
+      const { illegal } = await this.#outcome({ flags: '', condition: '', model: other });
+      if (illegal > 0) {
+        return [
+          `the inferred model ${model.name} accepts this history, but ${other.name} ` +
+            `(${other.about ?? ''}) does not; to check against it, pass --model ${other.name}`,
+        ];
+      }
+    }
+    return [];
+  }
+
+  async findFixingFlags(): Promise<readonly string[]> {
+    if (this.#columns.size === 0) return [];
+    const hints: string[] = [];
+    for (const change of await this.#suggestInitialStates()) {
+      const hint = await this.#describeChange(change);
+      if (hint === undefined) continue;
+      hints.push(hint);
+      break;
+    }
+    const others = this.#otherModels().map((model): AlternativeReading => {
+      const condition = `as ${model.name} (${model.about ?? ''})`;
+      return { flags: `--model ${model.name}`, condition, model };
+    });
+    for (const change of [...others, ...this.#suggestStringValues()]) {
+      const hint = await this.#describeChange(change);
+      if (hint !== undefined) hints.push(hint);
+    }
+    return hints;
+  }
+
+  /** Describes how many invalid keys a change makes linearizable. Undefined if too few. */
+  async #describeChange(change: AlternativeReading): Promise<string | undefined> {
+    const { failed } = this.#judged;
+    const { legal, illegal, isAll } = await this.#outcome(change);
+    const { condition, flags } = change;
+    if (isAll && this.#isWhole) return `linearizable ${condition}: ${flags}`;
+    if (legal === 0 || legal < illegal) return undefined;
+    const keys = `${legal} of ${plural(failed.size, 'invalid key')}`;
+    return `${keys} ${legal === 1 ? 'is' : 'are'} linearizable ${condition}: ${flags}`;
+  }
+
+  /**
+   * Counts the invalid keys that a change makes valid. `isAll` means that every key is then valid.
+   */
+  async #outcome({ model, states, values }: AlternativeReading): Promise<{
+    readonly legal: number;
+    readonly illegal: number;
+    readonly isAll: boolean;
+  }> {
+    const { reading, guess, failed, valid } = this.#judged;
+    const columns = values === 'text' ? withPlainTexts(this.#columns) : this.#columns;
+    const first = states ?? reading?.firstStates;
+    const its = model ?? guess?.(columns, first) ?? this.#judged.model;
+    const none = { legal: 0, illegal: 0, isAll: false };
+    if (findMalformed(columns, its) !== undefined || !acceptsInitialStates(its, first)) return none;
+    const initialized = applyInitialStates(groupByKey(columns), its, first);
+    let legal = 0;
+    let illegal = 0;
+    const others: number[] = [];
+    for (let object = 0; object < initialized.objects; object++) {
+      if (!valid && !failed.has(initialized.versions(object)[0]?.key)) {
+        others.push(object);
+        continue;
+      }
+      const isLegal = await this.#isLegal(
+        initialized.versions(object).map((part) => part.table()),
+        its,
+      );
+      if (isLegal === true) legal++;
+      if (isLegal === false) illegal++;
+    }
+    let isAll = legal > 0 && legal === initialized.objects - others.length;
+    for (const object of others) {
+      if (!isAll) break;
+      const tables = initialized.versions(object).map((part) => part.table());
+      isAll = (await this.#isLegal(tables, its)) === true;
+    }
+    return { legal, illegal, isAll };
+  }
+
+  /** Whether any version of an object is linearizable. Undefined if that could not be decided. */
+  async #isLegal(tables: readonly Table[], model: Model): Promise<boolean | undefined> {
+    let isOpen = false;
+    for (const table of tables) {
+      const order = await this.#order(table, model);
+      if (typeof order === 'object') return true;
+      isOpen ||= order === undefined;
+    }
+    return isOpen ? undefined : false;
+  }
+
+  /** Returns a linearization as operation ids, false if none exists, or undefined on timeout. */
+  async #order(table: Table, model: Model): Promise<Int32Array | false | undefined> {
+    const { now, deadlineNs } = this.#budget;
+    const deciding = decideKey(table, model, this.#budget);
+    for (let step = deciding.next(); ; step = deciding.next()) {
+      if (step.done === true) return step.value.valid === true ? step.value.witness : undefined;
+      // The search would now gather evidence, which is not needed here.
+      if (step.value === 'refuted') return false;
+      if (now() < this.#turnEnds) continue;
+      await setImmediate();
+      this.#turnEnds = now() + YIELD_INTERVAL_NS;
+      if (this.#judged.signal?.aborted === true || now() > deadlineNs) return undefined;
+    }
+  }
+
+  /** Returns the other models that have the same functions and support all the operations. */
+  #otherModels(): readonly Model[] {
+    const { model, reading } = this.#judged;
+    const functions = new Set(model.functions);
+    return [...MODELS.values()].filter(
+      (other) =>
+        other.name !== model.name &&
+        other.allows === undefined &&
+        functions.symmetricDifference(new Set(other.functions)).size === 0 &&
+        acceptsInitialStates(other, reading?.firstStates) &&
+        findMalformed(this.#columns, other) === undefined,
+    );
+  }
+
+  /**
+   * Suggests `--values text` if the history has both numbers and numeric strings, as some stores
+   * return.
+   */
+  #suggestStringValues(): readonly AlternativeReading[] {
+    if (this.#judged.reading?.values === 'text') return [];
+    const { input, output, values, size } = this.#columns;
+    let hasNumbers = false;
+    let hasTexts = false;
+    for (let row = 0; row < size && !(hasNumbers && hasTexts); row++) {
+      for (const value of [input[row], output[row]]) {
+        const text = JSON.stringify(values.value(value as number));
+        hasNumbers ||= /^\d|[[,:]-?\d/.test(text);
+        hasTexts ||= /"(?:-?\d|true"|false")/.test(text);
+      }
+    }
+    if (!hasNumbers || !hasTexts) return [];
+    const condition = 'if a number equals its string form (7 and "7")';
+    return [{ flags: '--values text', condition, values: 'text' }];
+  }
+
+  /**
+   * Suggests initial states that make invalid keys valid: one for all keys, or one for each of a
+   * few.
+   */
+  async #suggestInitialStates(): Promise<readonly AlternativeReading[]> {
+    const { model, reading, failed } = this.#judged;
+    if (reading?.firstStates !== undefined || model.begins === undefined) return [];
+    const states = new Map<string | undefined, Json>();
+    for (const rows of rowsByKey(this.#columns)) {
+      const table = new Table(pickColumns(this.#columns, rows));
+      if (!failed.has(table.key) || table.size > OPERATIONS_MAX) continue;
+      const state = await this.#findInitialState(table, model);
+      if (state !== undefined) states.set(table.key, state);
+      if (states.size === RECHECKED_KEYS_MAX) break;
+    }
+    const counts = new Map<string, number>();
+    for (const state of states.values()) {
+      const text = JSON.stringify(state);
+      counts.set(text, (counts.get(text) ?? 0) + 1);
+    }
+    const [common] = [...counts].toSorted(([, a], [, b]) => b - a);
+    if (common === undefined) return [];
+    const known = (state: Json): InitialState => ({ type: 'known', state });
+    const [text] = common;
+    const object = failed.has(undefined) && failed.size === 1 ? 'the object' : 'every object';
+    const forAll: AlternativeReading = {
+      flags: formatInitialFlag(text),
+      condition: `if ${object} starts as ${text}`,
+      states: { all: known(JSON.parse(text) as Json) },
+    };
+    const named = [...states].flatMap(([key, state]) =>
+      key === undefined ? [] : [[key, state] as const],
+    );
+    if (named.length !== failed.size || named.length > SUGGESTED_KEYS_MAX) return [forAll];
+    const texts = named.map(([key, state]) => `${key} starts as ${JSON.stringify(state)}`);
+    const forEach: AlternativeReading = {
+      flags: named
+        .map(([key, state]) => formatInitialFlag(`${key}=${JSON.stringify(state)}`))
+        .join(' '),
+      condition: `if ${texts.join(' and ')}`,
+      states: { byKey: new Map(named.map(([key, state]) => [key, known(state)])) },
+    };
+    return [forAll, forEach];
+  }
+
+  /** Finds a non-default initial state that makes an object linearizable. */
+  async #findInitialState(table: Table, model: Model): Promise<Json | undefined> {
+    const { begins } = model;
+    const operations = table.operations();
+    const likely = begins?.likely?.(operations) ?? begins?.any(operations) ?? [];
+    const refused = collectFailedValues(table);
+    for (const prefix of likely.slice(0, INITIAL_STATES_MAX)) {
+      const first = toPrefixOperations(prefix, operations);
+      // Never suggest the value of a failed write: it most likely took effect, which is a
+      // violation.
+      if (first.length === 0 || first.some(({ input }) => refused.has(JSON.stringify(input)))) {
+        continue;
+      }
+      const order = await this.#order(Table.of([...first, ...operations]), model);
+      if (typeof order === 'object') return stateAfter(first, order, model);
+    }
+    return undefined;
+  }
+}
+
+function toPrefixOperations(
+  prefix: Beginning,
+  [operation]: readonly Operation[],
+): readonly Operation[] {
+  return operation === undefined ? [] : operationsOf(prefix, operation);
+}
+
+/** Returns the values that failed operations tried to write, as JSON. */
+function collectFailedValues({ columns }: Table): ReadonlySet<string> {
+  const { refused, values, key } = columns;
+  const found = new Set<string>();
+  if (refused === undefined) return found;
+  for (let row = 0; row < refused.size; row++) {
+    if (refused.key[row] !== key[0] || found.size > OPERATIONS_MAX) continue;
+    const value = values.value(refused.input[row] as number);
+    found.add(JSON.stringify(value));
+    // A compare-and-set writes the second value of its pair.
+    if (Array.isArray(value) && value.length === 2) found.add(JSON.stringify(value[1]));
+  }
+  return found;
+}
+
+/** Returns the state after applying the operations `first` in the linearization `order`. */
+function stateAfter(first: readonly Operation[], order: Int32Array, model: Model): Json {
+  const byId = new Map(first.map((operation) => [operation.id, operation]));
+  let state = model.initial;
+  for (const id of order) {
+    const operation = byId.get(id);
+    if (operation === undefined) continue;
+    const next = model.step(state, operation);
+    if (next !== REJECTED) state = next;
+  }
+  return state;
+}
+
+/** Returns the operations of the smallest invalid keys. */
+function selectInvalidKeys({ columns, failed }: HintContext): Columns {
+  const keys = rowsByKey(columns)
+    .filter((rows) => rows.length <= OPERATIONS_MAX)
+    .filter((rows) => failed.has(columns.keys[columns.key[rows[0] as number] as number]))
+    .toSorted((a, b) => a.length - b.length)
+    .slice(0, RECHECKED_KEYS_MAX);
+  const rows = keys.flatMap((its) => [...its]).toSorted((a, b) => a - b);
+  return pickColumns(columns, rows);
+}
+
+/** Formats `--initial VALUE`, quoted for a shell. */
+function formatInitialFlag(value: string): string {
+  const isPlain = /^[\w=.:/-]+$/.test(value);
+  return `--initial ${isPlain ? value : `'${value.replaceAll("'", `'\\''`)}'`}`;
+}

@@ -1,0 +1,93 @@
+import { HistoryInput } from '../histories/input.ts';
+import type { MergedHistory } from '../histories/merged.ts';
+import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
+import type { ReadTransactions } from '../histories/transactions.ts';
+import type { AnalysisBudget } from './analysis-budget.ts';
+import type { AnalysisRequest } from './analysis.ts';
+import { runInterruptibly } from './interruptible.ts';
+
+/**
+ * The files of one history, which can be read several times with different options under one
+ * budget.
+ */
+export class HistoryFiles implements AsyncDisposable {
+  readonly #inputs: HistoryInput[] = [];
+  readonly #paths: readonly string[];
+  /** Whether events are ordered by timestamp, as for several logs or with clock error. */
+  readonly #isByTime: boolean;
+  readonly #allowance: AnalysisBudget;
+  readonly #onRead: NonNullable<ReadHistoryOptions['onRead']>;
+  #isDisposed = false;
+  #last: { readonly reading: string; readonly history: MergedHistory } | undefined;
+
+  constructor(
+    { paths, isMerged = false, clockErrorNs, onRead }: AnalysisRequest,
+    allowance: AnalysisBudget,
+  ) {
+    this.#paths = paths;
+    this.#isByTime = isMerged || clockErrorNs !== undefined;
+    this.#allowance = allowance;
+    this.#onRead = (read) => {
+      onRead?.(read);
+      allowance.throwIfExhausted();
+    };
+  }
+
+  /** Runs synchronous work and aborts it if the budget is exhausted. */
+  readonly guard = <T>(work: () => T): T => runInterruptibly(work, this.#allowance);
+
+  async open(): Promise<void> {
+    for (const path of this.#paths) {
+      const input = await HistoryInput.open(path, this.#allowance.exclude);
+      // After a signal, the caller may have disposed of this object while the file was opening.
+      if (this.#isDisposed) await input[Symbol.asyncDispose]();
+      else this.#inputs.push(input);
+      this.#allowance.throwIfExhausted();
+    }
+  }
+
+  get mayHaveTransactions(): boolean {
+    return this.#inputs.some((input) => input.mayHaveTransactions);
+  }
+
+  /** Whether a nil read means "unknown value", as in Knossos, in any of the files. */
+  async isNilUnknown(reading: HistoryReadSettings): Promise<boolean> {
+    const { resolveNilMeaning } = await import('../histories/read.ts');
+    return this.#inputs.some(
+      ({ path, head }) => resolveNilMeaning(path, head, reading) === 'unknown',
+    );
+  }
+
+  /**
+   * Reads transactions with the fast reader. Returns undefined if it cannot handle the input or
+   * options.
+   */
+  async readFast(reading: HistoryReadSettings): Promise<ReadTransactions | undefined> {
+    const [input] = this.#inputs;
+    const { firstStates: _, ...options } = reading;
+    const isPlain = Object.values(options).every((value) => value === undefined);
+    if (input === undefined || this.#isByTime || !isPlain) return undefined;
+    const { readTransactionsFast } = await import('../histories/transactions.ts');
+    return readTransactionsFast(input, { onRead: this.#onRead });
+  }
+
+  /** Reads with the general reader. The result for the most recent options is cached. */
+  async read(reading: HistoryReadSettings): Promise<MergedHistory> {
+    const text = JSON.stringify(Object.entries(reading).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    if (this.#last?.reading === text) return this.#last.history;
+    this.#last = undefined;
+    const { readLogs } = await import('../histories/merged.ts');
+    const history = await readLogs(this.#inputs, this.#isByTime, {
+      reading,
+      onRead: this.#onRead,
+      guard: this.guard,
+    });
+    this.#last = { reading: text, history };
+    return history;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    for (const input of this.#inputs) await input[Symbol.asyncDispose]();
+  }
+}

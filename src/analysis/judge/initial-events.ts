@@ -1,0 +1,137 @@
+import {
+  columnsOf,
+  groupByKey,
+  pair,
+  withoutDrains,
+  type Columns,
+  type HistoryEvent,
+  type Model,
+  type Operation,
+} from '../../../checker/index.ts';
+import { applyInitialStates } from './initial-states.ts';
+import { decideAll } from './decide-all.ts';
+import { streamHistoryEvents, type EventStreamSummary } from '../histories/events.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
+import { guessModel } from './choose-model.ts';
+import { readHistory, type ReadHistory, type HistoryReadSettings } from '../histories/read.ts';
+import { STANDARD_INPUT } from '../histories/source.ts';
+
+/**
+ * Like `streamHistoryEvents`, but prepends operations that establish the initial states, so that a
+ * checker that assumes empty objects reaches the same verdict. The model is inferred. For an
+ * unknown initial state, one candidate is written: one that makes the object linearizable, if any.
+ *
+ * @throws UserError like `streamHistoryEvents` and `applyInitialStates`; GONG-E106 if no model fits
+ */
+export async function* streamWithInitialStates(
+  path: string,
+  reading: HistoryReadSettings,
+): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
+  // Standard input can be read only once, so its events are buffered.
+  const held = path === STANDARD_INPUT ? await readAllEvents(path, reading) : undefined;
+  const history =
+    held === undefined ? await readHistory(path, { reading }) : pairEvents(held.events);
+  const { first, remarks } = await makeInitialEvents(path, history, reading);
+  yield first;
+  const later = (events: readonly HistoryEvent[]): readonly HistoryEvent[] =>
+    events.map((event) => ({ ...event, index: event.index + first.length }));
+  if (held !== undefined) {
+    yield later(held.events);
+    return { remarks: [...held.remarks, ...remarks] };
+  }
+  const events = streamHistoryEvents(path, reading);
+  for (;;) {
+    const step = await events.next();
+    if (step.done === true) return { remarks: [...step.value.remarks, ...remarks] };
+    yield later(step.value);
+  }
+}
+
+async function readAllEvents(
+  path: string,
+  reading: HistoryReadSettings,
+): Promise<EventStreamSummary & { readonly events: readonly HistoryEvent[] }> {
+  const all: HistoryEvent[] = [];
+  const events = streamHistoryEvents(path, reading);
+  for (;;) {
+    const step = await events.next();
+    if (step.done === true) return { ...step.value, events: all };
+    for (const event of step.value) all.push(event);
+  }
+}
+
+function pairEvents(events: readonly HistoryEvent[]): Pick<ReadHistory, 'columns' | 'events'> {
+  const result = pair(events);
+  // Pairing cannot fail here, because the reader has already validated the events.
+  const { operations, refused } = result.ok ? result.history : { operations: [], refused: [] };
+  return { columns: columnsOf(operations, refused), events: events.length };
+}
+
+async function makeInitialEvents(
+  path: string,
+  history: Pick<ReadHistory, 'columns' | 'events'>,
+  { firstStates }: HistoryReadSettings,
+): Promise<EventStreamSummary & { readonly first: readonly HistoryEvent[] }> {
+  // Drains are expanded into dequeues so that the model is inferred as a queue.
+  const apart = withoutDrains(history.columns, history.events);
+  const columns = apart?.type === 'undrained' ? apart.columns : history.columns;
+  if (columns.size === 0) return { first: [], remarks: [] };
+  const model = guessModel(path, { columns }, firstStates);
+  const initialized = applyInitialStates(groupByKey(columns), model, firstStates);
+  const { parts, objects } = initialized;
+  const remarks = [
+    ...initialized.remarks,
+    ...noteInferredModel(path, initialized.grouped.columns, model),
+  ];
+  let chosen = parts;
+  if (parts.length > objects) {
+    const now = monotonicNs;
+    const limits = { now, deadlineNs: now() + BUDGET_NS, memoryBytesMax: MEMORY_BYTES_MAX };
+    const decided = initialized.choose(await decideAll(parts, model, limits));
+    chosen = decided.map(({ part }) => part);
+    const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');
+    if (open.length > 0) {
+      remarks.push(
+        'could not determine the initial state of ' +
+          `${open[0]?.part.key ?? 'the object'}${open.length > 1 ? ` and ${open.length - 1} more keys` : ''}; ` +
+          'one possible initial state is written',
+      );
+    }
+  }
+  const time = chosen[0]?.firstTime ?? 0;
+  const first = chosen.flatMap((part) => {
+    const table = part.table();
+    const before: Operation[] = [];
+    for (let row = 0; row < table.size && table.id(row) < 0; row++) {
+      before.push(table.operation(row));
+    }
+    return toEvents(before, time);
+  });
+  return { first: first.map((event, index) => ({ ...event, index })), remarks };
+}
+
+/**
+ * Returns a note that names the model if it was inferred from the initial states. A reader of the
+ * converted history sees only the functions and could infer another model.
+ */
+function noteInferredModel(path: string, columns: Columns, model: Model): readonly string[] {
+  const inferred = guessModel(path, { columns });
+  const areCounters = [inferred, model].every(({ functions }) => functions.includes('incr'));
+  if (inferred.name === model.name || areCounters) return [];
+  return [
+    `the initial state belongs to the model ${model.name}; check the output with --model ${model.name}`,
+  ];
+}
+
+function toEvents(operations: readonly Operation[], time: number): readonly HistoryEvent[] {
+  return operations
+    .flatMap((operation): HistoryEvent[] => {
+      const { process, f, key, input, output, invoke, return: end } = operation;
+      const common = { time, process, f, ...(key === undefined ? {} : { key }) };
+      return [
+        { ...common, index: invoke, type: 'invoke', value: input },
+        { ...common, index: end, type: 'ok', value: output },
+      ];
+    })
+    .toSorted((a, b) => a.index - b.index);
+}

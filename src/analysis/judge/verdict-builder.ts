@@ -1,0 +1,145 @@
+import type { EngineName, Model, Progress } from '../../../checker/index.ts';
+import { assert } from '../../lib/assert.ts';
+import { FailureSelection } from './failure-selection.ts';
+
+import type { KeyPartition } from './key-partition.ts';
+import type { KeyResult } from './prove.ts';
+import { oneEventPerLine, reportFailure, type LineMapper, type ReportContext } from './verdict.ts';
+import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
+
+/** The totals of a complete history. */
+export interface HistoryCounts {
+  readonly operations: number;
+  readonly completed: number;
+  readonly failed: number;
+  readonly torn: boolean;
+  /** False when an interruption left the rest of the history unread. */
+  readonly isWhole: boolean;
+  /** The time spent checking all keys. */
+  readonly elapsedNs: number;
+  /** The time spent reading the history beforehand; 0 for live checking. */
+  readonly readNs: number;
+}
+
+/** The maximum number of failed witness replays described in an error. */
+const FAILED_WITNESSES_MAX = 5;
+
+interface UndecidedKey {
+  readonly entry: JudgeVerdict['unknown'][number];
+  readonly firstId: number;
+}
+
+/**
+ * Builds the verdict on a history from the verdicts on its keys, which may come in any order. Its
+ * memory does not grow with the number of valid or invalid keys.
+ */
+export class VerdictBuilder {
+  readonly #reportContext: ReportContext;
+  readonly #failures = new FailureSelection();
+  readonly #unknown: UndecidedKey[] = [];
+  readonly #unproved: string[] = [];
+  readonly #engines = new Map<EngineName, number>();
+  #valid = 0;
+  #verified = 0;
+  #decideNs = 0;
+  #evidenceNs = 0;
+  #verifyNs = 0;
+
+  constructor(model: Model, lineOf: LineMapper = oneEventPerLine) {
+    this.#reportContext = { model, lineOf };
+  }
+
+  get keysInvalid(): number {
+    return this.#failures.keys;
+  }
+
+  get keysDecided(): number {
+    return this.#valid + this.#failures.keys + this.#unknown.length;
+  }
+
+  /**
+   * Adds a key's result. Returns true if the key is valid and its witness did not fail to replay.
+   *
+   * @param windows - must contain all faults that began before the key's last completion
+   */
+  add(proved: KeyResult, part: KeyPartition, windows: readonly FaultWindow[]): boolean {
+    const { verdict, wrong } = proved;
+    this.#decideNs += proved.decideNs;
+    this.#evidenceNs += proved.evidenceNs;
+    this.#verifyNs += proved.verifyNs;
+    const { engine } = verdict;
+    if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
+    if (verdict.valid === false) {
+      if (this.#failures.countIfOmitted(verdict)) return false;
+      this.#failures.add(reportFailure(verdict, part.table(), this.#reportContext, windows));
+    } else if (verdict.valid === 'unknown') {
+      this.#undecided(part, verdict, verdict.reason);
+    } else if (wrong === undefined) {
+      this.#valid++;
+      if (proved.isVerified) this.#verified++;
+      return true;
+    } else {
+      const completions = part.completions();
+      this.#undecided(part, { engine, progress: { completionsProven: 0, completions } }, 'witness');
+      if (this.#unproved.length < FAILED_WITNESSES_MAX) {
+        const { key = '(none)' } = verdict;
+        this.#unproved.push(`the witness of key ${key} does not replay: ${wrong}`);
+      }
+    }
+    return false;
+  }
+
+  #undecided(
+    part: KeyPartition,
+    { engine, progress }: { readonly engine: EngineName | undefined; readonly progress: Progress },
+    reason: UndecidedReason,
+  ): void {
+    const { key = null, operations, firstId } = part;
+    const { completionsProven, completions } = progress;
+    const entry = {
+      key,
+      reason,
+      operations,
+      engine: engine ?? null,
+      completionsProven,
+      completions,
+    };
+    this.#unknown.push({ entry, firstId });
+  }
+
+  /**
+   * Returns the verdict on all added keys, given all faults of the history.
+   *
+   * @throws InvariantError if a witness failed to replay (a bug in Gong) and no key is invalid
+   */
+  verdict(counts: HistoryCounts, windows: readonly FaultWindow[]): JudgeVerdict {
+    const { failures, stale, keys: invalid } = this.#failures.selected(windows);
+    // A witness that does not replay is a bug in Gong, and then no history can be called valid. A
+    // violation still counts, because its proof does not depend on that witness. So throw only when
+    // no key is invalid.
+    assert(this.#unproved.length === 0 || invalid > 0, this.#unproved.join('; '));
+    const unknown = this.#unknown.length;
+    const byFirst = this.#unknown.toSorted((a, b) => a.firstId - b.firstId);
+    return {
+      schema: 1,
+      valid: invalid > 0 ? false : unknown > 0 || !counts.isWhole ? 'unknown' : true,
+      model: this.#reportContext.model.name,
+      operations: counts.operations,
+      completed: counts.completed,
+      crashed: counts.operations - counts.completed,
+      failed: counts.failed,
+      keys: { total: this.keysDecided, valid: this.#valid, invalid, unknown },
+      witnessesVerified: this.#verified,
+      engines: Object.fromEntries([...this.#engines].toSorted(([a], [b]) => (a < b ? -1 : 1))),
+      torn: counts.torn,
+      failures,
+      stale,
+      unknown: byFirst.map(({ entry }) => entry),
+      elapsedNs: counts.elapsedNs,
+      readNs: Math.round(counts.readNs),
+      decideNs: Math.round(this.#decideNs),
+      evidenceNs: Math.round(this.#evidenceNs),
+      verifyNs: Math.round(this.#verifyNs),
+    };
+  }
+}

@@ -1,0 +1,67 @@
+import { LEVELS } from './repeated-levels.ts';
+
+/** The maximum number of interim analyses. A nightly comparison needs fewer. */
+export const INTERIM_ANALYSES_MAX = 1000;
+
+/** Fewer pairs cannot reach significance at the default error rate. */
+export const PAIRS_MIN = 8;
+/** Analyses after this many pairs get stricter levels, since few comparisons get that far. */
+const FAVORED_PAIRS_MAX = 50;
+
+/**
+ * Returns the nominal significance level of the interim analysis after `pairCount` pairs.
+ *
+ * Testing after every pair and stopping at the first significant result inflates the error rate.
+ * Group sequential methods use stricter levels that preserve the overall rate, and intervals at
+ * those levels hold simultaneously (Jennison & Turnbull 1989, Interim analyses: the repeated
+ * confidence interval approach).
+ *
+ * Under the null hypothesis each sign is a fair coin toss, so the required levels do not depend on
+ * the data; `npm run statistics:levels` simulates them. The simulation assumes constant variance.
+ * Over 60 analyses, the error rate was 5.6 % instead of 4.6 % with growing variance, and 7 % when
+ * each value outweighed all earlier ones.
+ *
+ * Of several shapes tried, this one detects a large difference after eight pairs and has the most
+ * power at 20 to 60 pairs.
+ *
+ * @param strictness - the nominal level at `PAIRS_MIN` pairs
+ */
+export function levelAt(pairCount: number, strictness: number): number {
+  return strictness * Math.sqrt(PAIRS_MIN / pairCount) * Math.min(1, FAVORED_PAIRS_MAX / pairCount);
+}
+
+/** Returns the nominal level of the first analysis that yields the given overall error rate. */
+export function firstLevelFor(chance: number): number {
+  const [first, last] = [LEVELS[0], LEVELS.at(-1)];
+  if (first === undefined || last === undefined) return 0;
+  if (!(chance <= first.chance && chance >= last.chance)) {
+    throw new RangeError(
+      `the error rate must be between ${last.chance} and ${first.chance}, got ${chance}`,
+    );
+  }
+  return interpolate(chance, 'chance', 'level');
+}
+
+/**
+ * Converts the nominal p-value of one interim analysis to a sequential p-value over all analyses.
+ * The result is never below the smallest error rate in the table.
+ */
+export function sequentialPValue(pairCount: number, pValue: number): number {
+  const strictness = pValue / levelAt(pairCount, 1);
+  const [first, last] = [LEVELS[0], LEVELS.at(-1)];
+  if (first === undefined || last === undefined || strictness > first.level) return 1;
+  return strictness <= last.level ? last.chance : interpolate(strictness, 'level', 'chance');
+}
+
+/** Interpolates log-linearly between the rows of the table. */
+function interpolate(value: number, from: 'chance' | 'level', to: 'chance' | 'level'): number {
+  const next = Math.max(
+    1,
+    LEVELS.findIndex((row) => row[from] <= value),
+  );
+  const [above, below] = [LEVELS[next - 1], LEVELS[next]];
+  if (above === undefined || below === undefined)
+    throw new RangeError(`${value} is not in the table`);
+  const share = Math.log(above[from] / value) / Math.log(above[from] / below[from]);
+  return above[to] * (below[to] / above[to]) ** share;
+}

@@ -1,0 +1,94 @@
+import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { workloads } from '../../../workloads/index.ts';
+import { DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
+import { RECIPES } from '../../clusters/docker/images/recipes.ts';
+import { READ_FROM } from '../../harness/interpreter/placement.ts';
+import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
+import { PROGRAMS } from '../../targets/install/catalog.ts';
+import { DEFECTS } from '../../raft/defects/index.ts';
+import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
+import { PLANTED_STORES } from '../../targets/planted/stores.ts';
+import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
+import { STARTABLE_CLUSTERS } from '../../experiments/run/clusters.ts';
+import { TARGETS } from '../../targets/index.ts';
+
+/**
+ * Returns the completions for each option and argument, keyed like `run --workload` or
+ * `nemeses kind`. The parser's own `choices` are not repeated here. A completion that ends with a
+ * colon is followed by a path.
+ */
+export function listCompletions(): ReadonlyMap<string, readonly string[]> {
+  const targets = [...TARGETS.values()].map((make) => make());
+  const kinds = [...nemeses.values()];
+  const nemesisWords = kinds.flatMap(({ kind, shapes }) =>
+    shapes.length === 0 ? [`${kind}:`] : [kind, ...shapes.map(({ shape }) => `${kind}:${shape}`)],
+  );
+  const settings = [
+    ...targets.flatMap((target) => Object.keys(target.resolveSettings({}))),
+    ...[...workloads.values()].flatMap(({ settings: own = [] }) =>
+      own.map(({ name }) => `workload.${name}`),
+    ),
+  ];
+  const readModes = targets.flatMap((target) => target.readModes);
+  const ofRuns: Readonly<Record<string, Iterable<string>>> = {
+    '--target': [...TARGETS.keys()],
+    '--cluster': [...STARTABLE_CLUSTERS.keys()],
+    '--workload': [...workloads.keys()],
+    '--nemesis': ['none', ...nemesisWords],
+    '--read-mode': readModes,
+    '--read-from': READ_FROM,
+    '--set': settings.map((name) => `${name}=`),
+  };
+  const completions: Readonly<Record<string, Iterable<string>>> = {
+    ...Object.fromEntries(
+      ['run', 'compare', 'sweep'].flatMap((verb) =>
+        Object.entries(ofRuns).map(([option, words]) => [`${verb} ${option}`, words]),
+      ),
+    ),
+    'run --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()],
+    'run --isolation': ISOLATION_LEVELS,
+    'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
+    'bench --target': TARGETS.keys(),
+    'bench --read-mode': readModes,
+    'bench --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],
+    'bench --operations': [
+      'write',
+      'read',
+      'reads',
+      'mixed:90/10',
+      'cas',
+      'txn',
+      ...readModes.map((mode) => `read:${mode}`),
+    ],
+    'bench --distribution': DISTRIBUTIONS,
+    'bench --set': settings
+      .filter((name) => !name.startsWith('workload.'))
+      .map((name) => `${name}=`),
+    'sim --workload': SIMULATED_WORKLOADS.keys(),
+    'sim --defect': DEFECTS.keys(),
+    'sim --trace-level': TRACE_LEVELS,
+    'check --model': MODELS.keys(),
+    'check --engine': ['auto', ...ENGINES.keys()],
+    'check --format': FORMATS.keys(),
+    'stale --model': MODELS.keys(),
+    'stale --format': FORMATS.keys(),
+    'stale --read-modes': ['all', ...readModes],
+    'stale --target': TARGETS.keys(),
+    'stale --cluster': STARTABLE_CLUSTERS.keys(),
+    'stale --workload': workloads.keys(),
+    'stale --nemesis': ['none', ...nemesisWords],
+    'stale --read-from': READ_FROM,
+    'stale --set': settings.map((name) => `${name}=`),
+    'convert --format': FORMATS.keys(),
+    'convert --to': WRITERS.keys(),
+    'explain-format model': MODELS.keys(),
+    'nemeses kind': nemeses.keys(),
+    'workloads name': workloads.keys(),
+    'image build names': Object.keys(RECIPES),
+    'target fetch names': PROGRAMS.keys(),
+  };
+  return new Map(
+    Object.entries(completions).map(([commandPath, words]) => [commandPath, [...new Set(words)]]),
+  );
+}

@@ -1,0 +1,197 @@
+import type { Clock } from '../contracts/clock.ts';
+import type {
+  AdminOutcome,
+  AdminRequest,
+  Capability,
+  Cluster,
+  LeadershipControl,
+  MembershipControl,
+  Members,
+} from '../contracts/cluster.ts';
+import type { NodeId } from '../contracts/names.ts';
+import type { Target } from '../contracts/target.ts';
+import { MILLISECOND, SECOND } from '../lib/duration.ts';
+import { extendCluster } from './extend-cluster.ts';
+
+/** A membership change may have to wait for an election and for new nodes to catch up. */
+const CHANGE_NS_MAX = 15 * SECOND;
+const TRANSFER_NS_MAX = 10 * SECOND;
+/** Timeouts for a single admin request. */
+const CHANGE_RESPONSE_NS_MAX = 5 * SECOND;
+const TRANSFER_RESPONSE_NS_MAX = 2 * SECOND;
+const PROBE_NS_MAX = 500 * MILLISECOND;
+/** The interval between checks of a request's effect, and the delay before a retry. */
+const PROBE_INTERVAL_NS = 20 * MILLISECOND;
+const RETRY_DELAY_NS = 100 * MILLISECOND;
+
+export interface AdminOperationsOptions {
+  readonly target: Pick<Target, 'probe' | 'admin'>;
+  readonly clock: Clock;
+  /** Aborts the operation in progress. */
+  readonly signal: AbortSignal;
+}
+
+/** Returns the admin capabilities (membership, leadership) that the target supports. */
+export function adminCapabilities({ admin }: Pick<Target, 'admin'>): readonly Capability[] {
+  const knowsMembers = admin?.members !== undefined && admin.changeMembers !== undefined;
+  return [
+    ...(knowsMembers ? (['membership'] as const) : []),
+    ...(admin?.transferLeadership === undefined ? [] : (['leadership'] as const)),
+  ];
+}
+
+/** Adds membership changes and leadership transfers, as far as the target supports them. */
+export function withAdminOperations(cluster: Cluster, options: AdminOperationsOptions): Cluster {
+  const operations = new AdminOperations(cluster, options);
+  const capabilities = adminCapabilities(options.target);
+  return extendCluster(cluster, {
+    ...(capabilities.includes('membership') ? { membership: operations.membership } : {}),
+    ...(capabilities.includes('leadership') ? { leadership: operations.leadership } : {}),
+  });
+}
+
+interface Leader {
+  readonly node: NodeId;
+  readonly term: number;
+}
+
+/** An admin request that is retried until its effect is observed. */
+interface AdminTask {
+  readonly requested: AdminRequest['asked'];
+  readonly limitNs: number;
+  /** Returns true once the cluster is in the requested state. */
+  readonly isDone: (leader: Leader) => Promise<boolean>;
+  /** Sends the request. Returns undefined if it cannot be sent yet. */
+  readonly send: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
+}
+
+class AdminOperations {
+  readonly #cluster: Cluster;
+  readonly #options: AdminOperationsOptions;
+
+  constructor(cluster: Cluster, options: AdminOperationsOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+  }
+
+  get membership(): MembershipControl {
+    const { nodes, spares = [] } = this.#cluster;
+    return {
+      first: nodes.filter((node) => !spares.includes(node)),
+      members: (node) => this.#members(node),
+      change: (voters) => this.#change(voters),
+    };
+  }
+
+  get leadership(): LeadershipControl {
+    return { transfer: (to) => this.#transfer(to) };
+  }
+
+  #change(voters: readonly NodeId[]): Promise<AdminRequest> {
+    const { admin } = this.#options.target;
+    let known: Members | undefined;
+    return this.#retry({
+      requested: voters,
+      limitNs: CHANGE_NS_MAX,
+      isDone: async ({ node }) => {
+        known = await this.#members(node);
+        return known !== undefined && isStable(known) && haveSameNodes(known.voters, voters);
+      },
+      send: async ({ node }, timeoutNs) => {
+        // Do not send a request while a change is in progress: it may be this same change.
+        if (known === undefined || !isStable(known)) return undefined;
+        const limitNs = Math.min(timeoutNs, CHANGE_RESPONSE_NS_MAX);
+        return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
+      },
+    });
+  }
+
+  async #transfer(to: NodeId): Promise<AdminRequest> {
+    const { admin } = this.#options.target;
+    let led: AdminRequest['led'];
+    let termBefore: number | undefined;
+    const request = await this.#retry({
+      requested: to,
+      limitNs: TRANSFER_NS_MAX,
+      isDone: async ({ node, term }) => {
+        termBefore ??= term;
+        led = node === to ? { term, termBefore } : undefined;
+        return led !== undefined;
+      },
+      send: async ({ node }, timeoutNs) => {
+        const limitNs = Math.min(timeoutNs, TRANSFER_RESPONSE_NS_MAX);
+        return admin?.transferLeadership?.(this.#cluster.url(node), to, limitNs);
+      },
+    });
+    return led === undefined ? request : { ...request, led };
+  }
+
+  /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
+  async #retry({ requested, limitNs, isDone, send }: AdminTask): Promise<AdminRequest> {
+    const { clock, signal } = this.#options;
+    const startedNs = clock.now();
+    const leftNs = (): number => startedNs + limitNs - clock.now();
+    let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+    let attempts = 0;
+    let notBeforeNs = startedNs;
+    const ended = (last: AdminOutcome): AdminRequest => {
+      return { asked: requested, outcome: last, attempts, startedNs, endedNs: clock.now() };
+    };
+    for (;;) {
+      const leader = await this.#leader();
+      if (leader !== undefined) {
+        if (await isDone(leader)) return ended({ type: 'done' });
+        if (leftNs() > 0 && clock.now() >= notBeforeNs) {
+          const response = await send(leader, leftNs());
+          if (response !== undefined) {
+            attempts++;
+            outcome = shouldReplaceOutcome(response, outcome) ? response : outcome;
+            notBeforeNs = clock.now() + RETRY_DELAY_NS;
+            // The leader reported success, so verify the result immediately.
+            if (response.type === 'done' && leftNs() > 0) continue;
+          }
+        }
+      }
+      if (leftNs() <= 0 || signal.aborted) return ended(markUnconfirmed(outcome));
+      await clock.sleep(Math.min(PROBE_INTERVAL_NS, leftNs()), signal);
+    }
+  }
+
+  async #members(node: NodeId): Promise<Members | undefined> {
+    return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_NS_MAX);
+  }
+
+  /** Returns the node that claims leadership in the highest term, if there is one. */
+  async #leader(): Promise<Leader | undefined> {
+    const { nodes } = this.#cluster;
+    const leaders = await Promise.all(
+      nodes.map(async (node): Promise<readonly Leader[]> => {
+        const status = await this.#options.target.probe(this.#cluster.url(node), PROBE_NS_MAX);
+        if (status === undefined || 'failure' in status) return [];
+        const { role, term } = status;
+        return role === 'leader' && term !== undefined ? [{ node, term }] : [];
+      }),
+    );
+    return leaders.flat().toSorted((a, b) => b.term - a.term)[0];
+  }
+}
+
+/** A later rejection must not replace the outcome of an attempt that may have taken effect. */
+function shouldReplaceOutcome(response: AdminOutcome, before: AdminOutcome): boolean {
+  return before.type === 'refused' || response.type !== 'refused';
+}
+
+/** An acknowledged request whose effect was not observed may still take effect later. */
+function markUnconfirmed(outcome: AdminOutcome): AdminOutcome {
+  return outcome.type === 'done'
+    ? { type: 'unknown', error: 'the request was acknowledged, but no leader showed its effect' }
+    : outcome;
+}
+
+function isStable({ outgoing, isCommitted = true }: Members): boolean {
+  return outgoing.length === 0 && isCommitted;
+}
+
+function haveSameNodes(some: readonly NodeId[], others: readonly NodeId[]): boolean {
+  return some.length === others.length && some.every((node) => others.includes(node));
+}

@@ -1,0 +1,175 @@
+import type Dockerode from 'dockerode';
+import type { NodeId } from '../../contracts/names.ts';
+import { defined } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { ContainerShell, OPEN_STDIN } from './container-shell.ts';
+import type { PodContext } from './pod-feature.ts';
+
+/** One script may mount and unmount the disks of several nodes on a busy machine. */
+const SCRIPT_LIMIT_MS = 60_000;
+
+/** The size of each node's disk. The image is sparse, so only written data uses memory. */
+const DISK_BYTES = 256 * 2 ** 20;
+
+/**
+ * Shell functions shared by all scripts. Programs are called by absolute path, because the shell's
+ * built-in versions have fewer options.
+ *
+ * - `make NODE` creates a disk. The loop device detaches when its last user (this container or the
+ *   node's mount) is gone, so killing either leaks nothing.
+ * - `mounted NODE` mounts the disk here. A running node shares the same file system.
+ * - `released NODE` waits until the disk is unmounted everywhere, so the next mount is fresh.
+ * - `repaired NODE` also runs fsck, as a machine does after an unclean shutdown. Otherwise wrong
+ *   counters could fail a later write, through no fault of the store.
+ */
+const PRELUDE = `
+mkdir -p /mnt /away
+mknod /dev/loop-control c 10 237
+make() {
+  truncate -s ${DISK_BYTES} /disks/$1.img
+  /usr/sbin/mke2fs -q -F -t ext4 -m 0 -E lazy_itable_init=0,lazy_journal_init=1 /disks/$1.img
+  for attempt in 1 2 3 4 5 6 7 8 9 10; do
+    device=$(/usr/sbin/losetup -f)
+    [ -b $device ] || mknod $device b 7 \${device#/dev/loop}
+    /usr/sbin/losetup $device /disks/$1.img 2>/dev/null && break
+    device=
+  done
+  [ -n "$device" ]
+  exec 9<$device
+  sleep 2147483647 <&9 >/dev/null 2>&1 &
+  /usr/sbin/losetup -d $device
+  exec 9<&-
+  echo $device >/disks/$1.device
+  mkdir -p /mnt/$1 /away/$1
+}
+mounted() {
+  grep -q " /mnt/$1 " /proc/mounts || mount -t ext4 -o commit=600 $(cat /disks/$1.device) /mnt/$1
+}
+unmounted() {
+  # A look at a slow disk may not have ended: then the mount goes with it.
+  ! grep -q " /mnt/$1 " /proc/mounts || umount -l /mnt/$1
+}
+released() {
+  unmounted $1
+  device=$(cat /disks/$1.device)
+  for attempt in $(seq 500); do
+    [ -d /sys/fs/ext4/\${device#/dev/} ] || return 0
+    sleep 0.02
+  done
+  echo "the disk of $1 is still in use"
+  return 1
+}
+repaired() {
+  released $1
+  found=$(/usr/sbin/e2fsck -fp $(cat /disks/$1.device) 2>&1) || [ $? = 1 ] || { echo "$found"; return 1; }
+}
+`;
+
+/**
+ * Owns one file system per node, on a loop device that is backed by memory, so host disk speed has
+ * no effect. Its container may mount and create loop devices, and has no other privileges.
+ */
+export class DiskManager {
+  readonly #shell: ContainerShell;
+  readonly #devices: ReadonlyMap<NodeId, string>;
+
+  private constructor(shell: ContainerShell, devices: ReadonlyMap<NodeId, string>) {
+    this.#shell = shell;
+    this.#devices = devices;
+  }
+
+  /**
+   * Creates each node's disk and the Docker volume for it.
+   *
+   * @throws UserError (`infrastructure`, GONG-E250) when the engine cannot provide loop devices
+   */
+  static async open(context: PodContext): Promise<DiskManager> {
+    const { engine, nodes, labels } = context;
+    const { docker } = engine;
+    const container = await docker.createContainer(
+      managerOptions(context, await context.image('tools')),
+    );
+    const shell = await ContainerShell.attach(docker, container);
+    try {
+      await container.start();
+      // Loop devices are visible on the whole host, so the backing file's path names the cluster.
+      await shell.run(
+        `mkdir -p /memory/${context.name}\nln -s /memory/${context.name} /disks${PRELUDE}`,
+      );
+      for (const node of nodes) await shell.run(withErrexit(`make ${node}`), SCRIPT_LIMIT_MS);
+      const found = await shell.run('cd /disks && grep -H . *.device');
+      const devices = new Map(
+        nodes.map((node) => {
+          const device = new RegExp(`^${node}\\.device:(\\S+)$`, 'm').exec(found)?.[1];
+          return [node, defined(device, `the disk of ${node} has a device`)];
+        }),
+      );
+      await Promise.all(
+        [...devices].map(([node, device]) =>
+          docker.createVolume({
+            Name: context.volumeOf(node),
+            Driver: 'local',
+            // Delay journal commits, so that a power failure loses unsynced data.
+            DriverOpts: { type: 'ext4', device, o: 'commit=600' },
+            Labels: labels,
+          }),
+        ),
+      );
+      return new DiskManager(shell, devices);
+    } catch (cause) {
+      throw new UserError({
+        kind: 'infrastructure',
+        code: 'GONG-E250',
+        what: 'could not create disks for disk faults',
+        why: errorMessage(cause),
+        fix:
+          'enable loop devices and ext4 on the Docker host (check with `losetup -f`), or ' +
+          'remove disk, power and damage from --nemesis',
+        cause,
+      });
+    }
+  }
+
+  /** Returns the `major:minor` device number that cgroups use, such as `7:3`. */
+  deviceNumber(node: NodeId): string {
+    const device = defined(this.#devices.get(node), `${node} has a disk`);
+    return `7:${device.replace('/dev/loop', '')}`;
+  }
+
+  /** Runs a script with `set -e`. The script may call the functions in `PRELUDE`. */
+  run(script: string): Promise<string> {
+    return this.#shell.run(withErrexit(script), SCRIPT_LIMIT_MS);
+  }
+}
+
+/** Uses a subshell, so that a failure does not end the container's shell. */
+function withErrexit(script: string): string {
+  return `( set -e\n${script}\n)`;
+}
+
+/** The host's cgroup namespace exposes the nodes' cgroups. Dockerode's types lack this option. */
+const HOST_CGROUP_NAMESPACE = { CgroupnsMode: 'host' };
+
+function managerOptions(context: PodContext, image: string): Dockerode.ContainerCreateOptions {
+  return {
+    name: `${context.name}-disks`,
+    Image: image,
+    Entrypoint: [],
+    Cmd: ['/bin/sh'],
+    Labels: context.labels,
+    ...OPEN_STDIN,
+    HostConfig: {
+      NetworkMode: 'none',
+      Tmpfs: { '/memory': `size=${context.nodes.length * DISK_BYTES}` },
+      CapDrop: ['ALL'],
+      // Needed to mount, to create devices, and to access files that a node owns.
+      CapAdd: ['SYS_ADMIN', 'MKNOD', 'DAC_OVERRIDE'],
+      // Allow only loop devices.
+      DeviceCgroupRules: ['b 7:* rwm', 'c 10:237 rwm'],
+      // Docker's default AppArmor profile forbids mounting.
+      SecurityOpt: ['apparmor=unconfined'],
+      ...HOST_CGROUP_NAMESPACE,
+    },
+  };
+}

@@ -1,0 +1,83 @@
+import { connect } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import type { NodeId } from '../../contracts/names.ts';
+import { UserError } from '../../lib/user-error.ts';
+import type { HostPorts } from './host-ports.ts';
+import type { EnclosingContainer } from './enclosing-container.ts';
+import { CLIENT_PORT } from './pod.ts';
+import type { Pods } from './pods.ts';
+import { subnetsOverlap, parseSubnet } from './subnets.ts';
+
+/** A local network responds in under a millisecond or not at all. */
+const RESPONSE_MS_MAX = 500;
+/** The timeout when there is no fallback route. It allows for a busy machine. */
+const NO_FALLBACK_MS_MAX = 30_000;
+
+/**
+ * Returns each node's client URL, preferring the pod's own address. There, a stopped node refuses
+ * connections, which proves that an operation was never sent. On a published port, Docker accepts
+ * the connection even if the node is down.
+ *
+ * @param inside - the container that Gong runs in, from which published ports are unreachable
+ * @throws UserError (`infrastructure`, GONG-E216) when the pods are unreachable too
+ */
+export async function resolveNodeUrls(
+  pods: Pods,
+  ports: HostPorts,
+  inside?: EnclosingContainer,
+): Promise<ReadonlyMap<NodeId, string>> {
+  const addresses = pods.nodes.map((node) => pods.pod(node).address);
+  const limitMs = inside === undefined ? RESPONSE_MS_MAX : NO_FALLBACK_MS_MAX;
+  const isDirectlyReachable =
+    addresses.every(isOnLocalSubnet) &&
+    (await Promise.all(addresses.map((address) => isReachable(address, limitMs)))).every(Boolean);
+  if (!isDirectlyReachable && inside !== undefined) throw unreachableNodesError(inside, addresses);
+  return new Map(
+    pods.nodes.map((node) => [
+      node,
+      isDirectlyReachable
+        ? `http://${pods.pod(node).address}:${CLIENT_PORT}`
+        : `http://127.0.0.1:${ports.of(node)}`,
+    ]),
+  );
+}
+
+function unreachableNodesError(
+  { name }: EnclosingContainer,
+  addresses: readonly string[],
+): UserError {
+  const networks = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
+  const own = networks.flatMap(({ cidr }) => cidr ?? []).join(', ');
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E216',
+    what: `Gong runs in container ${name} and cannot reach its nodes`,
+    why: `the container joined the network of the nodes (${addresses.join(', ')}); its own addresses are ${own}`,
+    fix: 'start that container with --network host, or run gong outside a container',
+  });
+}
+
+/** Without a local interface in the pod's subnet, a firewall or other host might respond. */
+function isOnLocalSubnet(address: string): boolean {
+  const pod = parseSubnet(`${address}/32`);
+  return Object.values(networkInterfaces())
+    .flat()
+    .some((one) => {
+      const subnet = parseSubnet(one?.cidr ?? '');
+      return pod !== undefined && subnet !== undefined && subnetsOverlap(subnet, pod);
+    });
+}
+
+/** A refused connection also proves that the pod is reachable. */
+function isReachable(address: string, timeout: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host: address, port: CLIENT_PORT, timeout });
+    const end = (isThere: boolean): void => {
+      socket.destroy();
+      resolve(isThere);
+    };
+    socket.on('connect', () => end(true));
+    socket.on('timeout', () => end(false));
+    socket.on('error', (error: NodeJS.ErrnoException) => end(error.code === 'ECONNREFUSED'));
+  });
+}

@@ -1,0 +1,61 @@
+import type { ObservationMoment, NodeObservation, ObservedFault } from '../../contracts/machine.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
+import type { Pods } from './pods.ts';
+
+export interface ObservedFaultOptions {
+  readonly nodes: readonly NodeId[];
+  readonly probe: (node: NodeId, moment: ObservationMoment) => Promise<NodeObservation>;
+  readonly act: () => Promise<void>;
+  /** Also called when `act` fails partway. */
+  readonly heal: () => Promise<void>;
+}
+
+/** Runs faults whose affected nodes are probed before, during and after the fault. */
+export class ObservedFaults {
+  readonly #pods: Pods;
+  readonly #activeFaults = new Set<AsyncDisposable>();
+
+  constructor(pods: Pods) {
+    this.#pods = pods;
+  }
+
+  async inject({ nodes, act, heal, ...options }: ObservedFaultOptions): Promise<ObservedFault> {
+    const seen: NodeObservation[] = [];
+    const observation = async (moment: ObservationMoment): Promise<void> => {
+      seen.push(...(await awaitAllSettled(nodes.map((node) => options.probe(node, moment)))));
+    };
+    let ending: Promise<void> | undefined;
+    const end = async (): Promise<void> => {
+      try {
+        // A cluster that is shutting down has nothing left to heal.
+        if (!this.#pods.isShuttingDown) {
+          await heal();
+          await observation('healed');
+        }
+        this.#activeFaults.delete(fault);
+      } catch (error) {
+        // Let the next disposal retry the heal.
+        ending = undefined;
+        throw error;
+      }
+    };
+    const fault: ObservedFault = {
+      seen,
+      probe: () => observation('in-force'),
+      [Symbol.asyncDispose]: () => (ending ??= end()),
+    };
+    await observation('before');
+    await using undoing = new AsyncDisposableStack();
+    undoing.use(fault);
+    this.#activeFaults.add(fault);
+    await act();
+    // From here on, the caller is responsible for healing the fault.
+    undoing.move();
+    return fault;
+  }
+
+  async healAll(): Promise<void> {
+    for (const fault of this.#activeFaults) await fault[Symbol.asyncDispose]();
+  }
+}

@@ -1,0 +1,22 @@
+import type { Engine } from '../engine.ts';
+import { LABEL } from '../labels.ts';
+
+/** Lists the names of a run's containers (including the reaper), networks and volumes. */
+export async function listRunResources(
+  { docker }: Engine,
+  runId: string,
+): Promise<readonly string[]> {
+  const filters = { label: [`${LABEL.run}=${runId}`] };
+  const reapers = { label: [`${LABEL.reaper}=${runId}`] };
+  const containers = [
+    ...(await docker.listContainers({ all: true, filters })),
+    ...(await docker.listContainers({ all: true, filters: reapers })),
+  ];
+  const networks = await docker.listNetworks({ filters });
+  const { Volumes: volumes } = await docker.listVolumes({ filters });
+  return [
+    ...containers.flatMap(({ Names }) => Names),
+    ...networks.map(({ Name }) => Name),
+    ...(volumes ?? []).map(({ Name }) => Name),
+  ];
+}

@@ -1,0 +1,158 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { assertNever } from '../../lib/assert.ts';
+import type { WatchdogResponse, WatchdogOptions, WatchdogRequest } from './hook-protocol.ts';
+import { killGroup, type ScriptResult } from './script-call.ts';
+
+const READY_LIMIT_MS = 20_000;
+/** Killing the watchdog leaks the scripts' background processes, so it is a last resort. */
+const RELEASE_LIMIT_MS = 20_000;
+/** The watchdog enforces the script timeout. If it overruns by this much, it counts as hung. */
+const RESPONSE_GRACE_MS = 20_000;
+
+/** The watchdog exited or hung, and its running script was killed. */
+export class WatchdogLostError extends Error {
+  override readonly name = 'WatchdogLostError';
+}
+
+interface PendingCall {
+  readonly response: PromiseWithResolvers<ScriptResult>;
+  pid?: number;
+}
+
+/** The client of the watchdog process, which runs fault scripts and heals if Gong dies. */
+export class WatchdogClient {
+  readonly #child: ChildProcess;
+  readonly #limitMs: number;
+  readonly #pending = new Map<number, PendingCall>();
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #exited = Promise.withResolvers<void>();
+  #nextId = 1;
+  #isLost = false;
+
+  private constructor(options: WatchdogOptions) {
+    this.#limitMs = options.limitMs;
+    const log = openSync(options.logFile, 'a');
+    try {
+      // A detached session keeps Ctrl-C from reaching the watchdog and its scripts.
+      this.#child = spawn(
+        process.execPath,
+        [fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url)), JSON.stringify(options)],
+        { detached: true, stdio: ['ignore', log, log, 'ipc'] },
+      );
+    } finally {
+      closeSync(log);
+    }
+    this.#child.on('message', (message) => {
+      // The watchdog is the same version of Gong, so its messages need no validation.
+      this.#receive(message as WatchdogResponse);
+    });
+    this.#child.on('error', (error) => this.#markLost(error.message));
+    this.#child.on('exit', (code, signal) => {
+      this.#exited.resolve();
+      const why =
+        signal === null
+          ? `the watchdog exited with code ${code}`
+          : `the watchdog was killed by ${signal}`;
+      // Messages, especially a script's pid, may arrive after the exit event.
+      if (this.#child.connected) this.#child.once('disconnect', () => this.#markLost(why));
+      else this.#markLost(why);
+    });
+    this.#ready.promise.catch(() => {}); // `start` handles the rejection.
+  }
+
+  /** Resolves when the watchdog is ready. @throws WatchdogLostError */
+  static async start(options: WatchdogOptions): Promise<WatchdogClient> {
+    const client = new WatchdogClient(options);
+    await client.#withTimeout(client.#ready.promise, READY_LIMIT_MS);
+    return client;
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** @throws WatchdogLostError */
+  async call(request: {
+    readonly script: string;
+    readonly args: readonly string[];
+    readonly env: Readonly<Record<string, string>>;
+  }): Promise<ScriptResult> {
+    if (this.#isLost) throw new WatchdogLostError('the watchdog has already exited');
+    const id = this.#nextId++;
+    const pending: PendingCall = { response: Promise.withResolvers<ScriptResult>() };
+    this.#pending.set(id, pending);
+    this.#send({ type: 'call', id, ...request });
+    try {
+      return await this.#withTimeout(pending.response.promise, this.#limitMs + RESPONSE_GRACE_MS);
+    } finally {
+      this.#pending.delete(id);
+    }
+  }
+
+  /** Kills the running script, which completes its pending call. */
+  killCurrent(): void {
+    if (!this.#isLost) this.#send({ type: 'kill' });
+  }
+
+  /** Shuts the watchdog down without healing, and resolves when it has exited. */
+  async release(): Promise<void> {
+    if (this.#isLost) return;
+    this.#send({ type: 'release' });
+    const timer = setTimeout(() => this.#child.kill('SIGKILL'), RELEASE_LIMIT_MS);
+    await this.#exited.promise;
+    clearTimeout(timer);
+  }
+
+  #send(message: WatchdogRequest): void {
+    // Sending fails only if the watchdog is exiting, which the exit handler reports.
+    this.#child.send(message, () => {});
+  }
+
+  #receive(message: WatchdogResponse): void {
+    switch (message.type) {
+      case 'ready':
+        this.#ready.resolve();
+        break;
+      case 'called': {
+        const pending = this.#pending.get(message.id);
+        if (pending !== undefined) pending.pid = message.pid;
+        break;
+      }
+      case 'ended':
+        this.#pending.get(message.id)?.response.resolve(message.end);
+        break;
+      default:
+        assertNever(message);
+    }
+  }
+
+  async #withTimeout<T>(promise: Promise<T>, limitMs: number): Promise<T> {
+    const timer = setTimeout(() => {
+      this.#child.kill('SIGKILL');
+      this.#markLost(`the watchdog did not respond within ${limitMs / 1000} s`);
+    }, limitMs);
+    try {
+      return await promise;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #markLost(why: string): void {
+    if (this.#isLost) return;
+    this.#isLost = true;
+    const error = new WatchdogLostError(why);
+    this.#ready.reject(error);
+    for (const { response, pid } of this.#pending.values()) {
+      // Without the watchdog, nothing would enforce the script's timeout.
+      killGroup(pid);
+      response.reject(error);
+    }
+  }
+}

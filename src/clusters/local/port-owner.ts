@@ -1,0 +1,66 @@
+import { readdir, readFile, readlink } from 'node:fs/promises';
+
+const LISTEN = '0A';
+/** The local addresses that conflict with ours: 127.0.0.1 and the wildcard, in IPv4 and IPv6. */
+const CONFLICTING_ADDRESSES = [
+  '0100007F',
+  '00000000',
+  '0000000000000000FFFF00000100007F',
+  '00000000000000000000000000000000',
+];
+
+/**
+ * Describes the process that uses a TCP port, such as `pid 4121 (node server.js)`. This works only
+ * on Linux, and without root only for the same user's processes.
+ */
+export async function describePortOwner(port: number): Promise<string | undefined> {
+  const inode = await socketInode(port);
+  if (inode === undefined) return undefined;
+  const pid = await pidWithSocket(inode);
+  if (pid === undefined) return undefined;
+  const command = await readOrEmpty(`/proc/${pid}/cmdline`);
+  const commandLine = command.split('\0').join(' ').trim();
+  return `pid ${pid} (${commandLine.length > 60 ? `${commandLine.slice(0, 59)}…` : commandLine})`;
+}
+
+/** Returns whether a socket listens on the port, without connecting. Always false outside Linux. */
+export async function hasListener(port: number): Promise<boolean> {
+  return (await sockets(port)).some((socket) => socket.state === LISTEN);
+}
+
+/** Returns the inode of the listening socket, or else of a connection with this local port. */
+async function socketInode(port: number): Promise<string | undefined> {
+  const all = await sockets(port);
+  return (all.find((socket) => socket.state === LISTEN) ?? all[0])?.inode;
+}
+
+/** Returns the rows of /proc/net/tcp and tcp6 with this local port (see proc_pid_net(5)). */
+async function sockets(port: number): Promise<{ state: string; inode: string }[]> {
+  const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+  const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readOrEmpty));
+  return tables
+    .flatMap((table) => table.split('\n').slice(1))
+    .map((row) => row.trim().split(/\s+/))
+    .filter((fields) => CONFLICTING_ADDRESSES.some((address) => fields[1] === address + suffix))
+    .map((fields) => ({ state: fields[3] ?? '', inode: fields[9] ?? '' }));
+}
+
+async function pidWithSocket(inode: string): Promise<string | undefined> {
+  const wanted = `socket:[${inode}]`;
+  for (const pid of (await readdirOrEmpty('/proc')).filter((name) => /^\d+$/.test(name))) {
+    for (const fd of await readdirOrEmpty(`/proc/${pid}/fd`)) {
+      const target = await readlink(`/proc/${pid}/fd/${fd}`).catch(() => '');
+      if (target === wanted) return pid;
+    }
+  }
+  return undefined;
+}
+
+// Reading fails outside Linux, for another user's process, and for a process that just exited.
+async function readOrEmpty(path: string): Promise<string> {
+  return readFile(path, 'utf8').catch(() => '');
+}
+
+async function readdirOrEmpty(path: string): Promise<string[]> {
+  return readdir(path).catch(() => []);
+}

@@ -1,0 +1,45 @@
+import path from 'node:path';
+import type { NightlyResult } from '../../../experiments/nightly/result.ts';
+import { gong, ROOT, createTempDirectory } from '../gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const ALWAYS_VALID = path.join(ROOT, 'src/dev/acceptance/testdata/always-valid.mjs');
+
+const SOUND_SUITES = 20;
+
+export const blindNightly: Scenario = {
+  name: 'blind-night',
+  promise:
+    'a nightly run whose verdicts are forced to pass exits 5, because it misses its planted ' +
+    'bugs; a sound one reports its detection rate',
+  async run(context) {
+    const { isShort, id, log } = context;
+    await using results = await createTempDirectory();
+    const args = ['nightly', '--budget', isShort ? '50s' : '3m', '--json'];
+    const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], {
+      id,
+      env: { NODE_OPTIONS: `--import=${ALWAYS_VALID}` },
+    });
+    must(code === 5, `ended with ${code}\n${stderr}`);
+    const { controls, findings, blind } = JSON.parse(stdout) as NightlyResult;
+    must(
+      findings.length === 0 && controls.planted > 0,
+      'the nightly run planted no bug, or reported a finding',
+    );
+    log(`found ${controls.found} of ${controls.planted} planted bugs: ${blind}`);
+    if (!isShort) await runSoundSuites(context);
+  },
+};
+
+/** Runs short nightly suites on the reference node, each continuing the log of the previous one. */
+async function runSoundSuites({ id, log }: ScenarioContext): Promise<void> {
+  await using results = await createTempDirectory();
+  for (let night = 1; night <= SOUND_SUITES; night++) {
+    const args = ['nightly', '--budget', '50s', '--results-dir', results.path];
+    const { code, stdout, stderr } = await gong(args, { id });
+    must(code === 0, `night ${night} ended with ${code}\n${stdout}${stderr}`);
+    const power = stdout.split('\n').find((line) => line.includes('with 95 % confidence'));
+    must(power !== undefined, `the summary does not report the detection rate\n${stdout}`);
+    log(`night ${night}: ${power}`);
+  }
+}

@@ -1,0 +1,78 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { NightlyResult } from '../../../experiments/nightly/result.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const SHARDS = [1, 2, 3, 4];
+const WORKLOADS = ['register', 'set', 'kv', 'queue'];
+
+export const nightlyShards: Scenario = {
+  name: 'night-shards',
+  promise:
+    'four merged shards of a nightly run have each combination once, and the same simulated ' +
+    'runs as one machine, byte for byte',
+  async run({ isShort, id, log }) {
+    await using folder = await createTempDirectory();
+    const at = (name: string): string => path.join(folder.path, name);
+    // The short form simulates ten seconds for each workload, the long form twenty minutes.
+    const simulated = isShort ? '40s' : '80m';
+    const suite = { workloads: WORKLOADS, nemeses: ['none', 'kill'], simulated };
+    writeFileSync(at('gong.config.json'), JSON.stringify({ suites: { nightly: suite } }));
+    const runNightly = async (results: string, ...more: readonly string[]): Promise<string> => {
+      const args = ['nightly', '--config', at('gong.config.json'), '--seed', 'same', ...more];
+      const { code, stdout, stderr } = await gong([...args, '--results-dir', at(results)], { id });
+      must(code === 0, `${more.join(' ')} ended with ${code}\n${stderr}`);
+      return stdout;
+    };
+    const shardArgs = SHARDS.map((index) => ['--shard', `${index}/4`]);
+
+    if (!isShort) {
+      const listing = [[], ...shardArgs].map((args) => runNightly('listed', '--dry-run', ...args));
+      const [whole = [], ...parts] = (await Promise.all(listing)).map(linesOf);
+      const listed = parts.flat();
+      must(listed.toSorted().join() === whole.toSorted().join(), 'shards have other combinations');
+    }
+
+    // Only simulated runs are equal across machines. They end when all their seeds are done.
+    const only = ['--only', 'simulated', '--budget', '1h', '--json'];
+    const [oneText] = await Promise.all([
+      runNightly('one', ...only),
+      ...shardArgs.map((args, i) => runNightly(`machine-${i + 1}`, ...only, ...args)),
+    ]);
+    const one = JSON.parse(oneText) as NightlyResult;
+    const machines = SHARDS.map((index) => at(`machine-${index}`));
+    const merge = ['merge', '--json', '--results-dir', at('merged')];
+    const { code, stdout, stderr } = await gong([...merge, ...machines], { id });
+    must(code === 0, `gong merge ended with ${code}\n${stderr}`);
+    const merged = JSON.parse(stdout) as NightlyResult;
+    const formatCombinations = ({ cells }: NightlyResult): string =>
+      cells.map(({ cell, runs }) => `${cell}: ${runs}`).join();
+    must(
+      formatCombinations(merged) === formatCombinations(one),
+      `${formatCombinations(merged)} is not ${formatCombinations(one)}`,
+    );
+    const simulatedIn = (results: string, { night: name }: NightlyResult): Buffer =>
+      readFileSync(path.join(at(results), 'nights', name, 'simulated.json'));
+    const bytes = simulatedIn('one', one);
+    must(bytes.equals(simulatedIn('merged', merged)), 'the simulated runs are not the same');
+
+    if (!isShort) {
+      const [missing, twice] = await Promise.all([
+        gong([...merge, ...machines.slice(1)], { id }),
+        gong([...merge, ...machines, machines[0] ?? ''], { id }),
+      ]);
+      must(missing.code === 75, `without a shard it ended with ${missing.code}`);
+      must(twice.code === 64, `with a shard twice it ended with ${twice.code}`);
+    }
+    const { planted, found } = merged.controls;
+    log(
+      `${merged.cells.length} combinations once each; ${merged.simulated?.length} simulated runs, ${bytes.length} bytes, ` +
+        `the same; ${found} of ${planted} planted bugs found`,
+    );
+  },
+};
+
+function linesOf(text: string): readonly string[] {
+  return text.trim().split('\n');
+}

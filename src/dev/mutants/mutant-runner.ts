@@ -1,0 +1,104 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { MutantCoverage } from './switch.ts';
+import { journalBytes, type MutantJob, readOutcome, readJournal, writeJob } from './trials.ts';
+
+/** This limit stops a mutant that allocates without bound. */
+const HEAP_MEBIBYTES_MAX = 400;
+/**
+ * A process that uses this much CPU without a journal entry is in a loop that the turn counter
+ * misses.
+ */
+const SILENCE_CPU_SECONDS_MAX = 60;
+const POLL_MS = 5000;
+/** The value of `getconf CLK_TCK` on every Linux architecture that Node supports. */
+const TICKS_PER_SECOND = 100;
+
+/** Runs a program that tests mutants, and restarts it whenever a mutant crashes it. */
+export class MutantRunner implements Disposable {
+  readonly #program: string;
+  readonly #folder = mkdtempSync(join(tmpdir(), 'gong-mutants-'));
+  /** The mutants that each trial reaches, by the trial's name. */
+  #passed: ReadonlyMap<string, MutantCoverage> = new Map();
+  #end: () => void = () => {};
+
+  constructor(program: URL) {
+    this.#program = fileURLToPath(program);
+  }
+
+  [Symbol.dispose](): void {
+    this.#end();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  /** Runs every trial on the unmutated code, and returns the mutants that any trial reaches. */
+  async watch(sources: MutantJob['sources']): Promise<ReadonlySet<number>> {
+    writeJob(this.#folder, { sources, mutants: [], passed: undefined });
+    const code = await this.#start();
+    if (code !== 0) throw new Error(`${this.#program} fails without any mutant: exit ${code}`);
+    const events = readJournal(this.#folder).filter((event) => event.type === 'passed');
+    this.#passed = new Map(events.map(({ trial, passed }) => [trial, passed]));
+    return new Set([...this.#passed.values()].flatMap(({ mutants }) => mutants));
+  }
+
+  /**
+   * Tests the mutants with each trial that has not yet run them, and returns the killed ones.
+   *
+   * @param turnsMax - trials that pass mutation points more often than this are skipped
+   */
+  async kill(
+    sources: MutantJob['sources'],
+    mutants: readonly number[],
+    turnsMax: number,
+  ): Promise<ReadonlySet<number>> {
+    const trials = [...this.#passed].filter(([, { turns }]) => turns <= turnsMax);
+    writeJob(this.#folder, { sources, mutants, passed: Object.fromEntries(trials) });
+    for (;;) {
+      const before = readJournal(this.#folder).length;
+      const code = await this.#start();
+      const journal = readJournal(this.#folder);
+      // A mutant without an `ended` event crashed the process; the remaining mutants need a
+      // restart.
+      const isCutOff = journal
+        .slice(before)
+        .some(({ type }, i, since) => type === 'begun' && since[i + 1]?.type !== 'ended');
+      if (isCutOff) continue;
+      if (journal.length === before && code !== 0) {
+        throw new Error(`${this.#program} ends before any mutant: exit ${code}`);
+      }
+      const { killed } = readOutcome(journal);
+      return new Set(mutants.filter((mutant) => killed.has(mutant)));
+    }
+  }
+
+  async #start(): Promise<number | null> {
+    const args = [`--max-old-space-size=${HEAP_MEBIBYTES_MAX}`, this.#program, this.#folder];
+    const child = spawn(process.execPath, args, { stdio: 'ignore' });
+    this.#end = () => void child.kill('SIGKILL');
+    let last = { written: -1, cpuSeconds: 0 };
+    const watching = setInterval(() => {
+      const written = journalBytes(this.#folder);
+      const cpuSeconds = cpuSecondsOf(child.pid);
+      if (written !== last.written) last = { written, cpuSeconds };
+      else if (cpuSeconds - last.cpuSeconds > SILENCE_CPU_SECONDS_MAX) child.kill('SIGKILL');
+    }, POLL_MS);
+    const [code] = (await once(child, 'exit')) as [number | null];
+    clearInterval(watching);
+    return code;
+  }
+}
+
+/** Without /proc, wall time stands in for CPU time. */
+function cpuSecondsOf(pid: number | undefined): number {
+  try {
+    const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+  } catch {
+    return performance.now() / 1000;
+  }
+}

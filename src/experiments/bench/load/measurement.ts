@@ -1,0 +1,98 @@
+import type { LatencySummary } from '../../../analysis/statistics/latency.ts';
+import type { OperationCounts } from '../../../analysis/statistics/operation-counts.ts';
+
+/** The resource use of a process during a measurement. */
+export interface ResourceUse {
+  /** CPU seconds per second, so 1 is one full core. */
+  readonly cores: number;
+  /** The CPU use of the busiest thread, in cores. */
+  readonly busiestThread: number;
+  readonly memoryBytes: number;
+}
+
+/** The bottleneck that limited the throughput. */
+export type Bottleneck =
+  /** A thread of the load generator was always busy. */
+  | { readonly type: 'generator' }
+  | { readonly type: 'server'; readonly node: string }
+  /** All cores were in use, by any program. */
+  | { readonly type: 'machine' }
+  /** No process was saturated: the limit was the disk, the network or the requested rate. */
+  | { readonly type: 'waiting' }
+  /** The system does not report CPU use per process. */
+  | { readonly type: 'unknown' };
+
+/**
+ * The results of one operation at one connection count. The counts cover every operation that was
+ * due or in flight during the measured interval.
+ */
+export interface Measurement extends OperationCounts {
+  readonly operation: string;
+  readonly connections: number;
+  /** The requested rate of an open loop; null for a closed loop. */
+  readonly askedPerSecond: number | null;
+  readonly seconds: number;
+  /** Successful operations per second, without those that ended after the measured interval. */
+  readonly perSecond: number;
+  /** The latency of successful operations, in an open loop from their scheduled start. */
+  readonly latency: LatencySummary;
+  /** The full latency histogram, from `LatencyHistogram.encode`. */
+  readonly histogram: string;
+  /** `failed + unanswered`. */
+  readonly errors: number;
+  /** `errors / started`, from 0 to 1. */
+  readonly errorRate: number;
+  /**
+   * In a closed loop, the share of the clients' waiting time that went to errors of a second or longer.
+   * A waiting client starts no operations, so the error rate understates such a stall. Null in an open loop.
+   */
+  readonly slowErrorTimeShare: number | null;
+  /** Operations of this load that ended before the measured interval. */
+  readonly leadIn: OperationCounts;
+  /** Write operations per fsync of the leader's log; null if the target does not report fsyncs. */
+  readonly writesPerSync: number | null;
+  /** The throughput of a bare HTTP server under the same load; null if it was not measured. */
+  readonly ceilingPerSecond: number | null;
+  /** The operation counts of the bare server's measurement. */
+  readonly ceiling: OperationCounts | null;
+  /** The resource use of each node; empty if the nodes are not local processes. */
+  readonly nodes: Readonly<Record<string, ResourceUse>>;
+  readonly generator: ResourceUse;
+  /** The CPU cores used by other programs; null if unknown. */
+  readonly othersCores: number | null;
+  readonly limit: Bottleneck;
+  /** Whether the leader changed during the measurement, which implies a period without one. */
+  readonly leaderChanged: boolean;
+}
+
+/** @param maxErrorRate - a fraction from 0 to 1 */
+export function hasTooManyErrors(figures: Measurement, maxErrorRate: number): boolean {
+  return Math.max(figures.errorRate, figures.slowErrorTimeShare ?? 0) > maxErrorRate;
+}
+
+/** A store that completes less than this share of the requested rate builds up a backlog. */
+const DONE_SHARE = 0.95;
+
+/** Whether an open loop completed operations more slowly than they were due. Failures count as completed. */
+export function fellBehind({ askedPerSecond, perSecond, started, failed }: Measurement): boolean {
+  const failedShare = started === 0 ? 0 : failed / started;
+  return perSecond < DONE_SHARE * (askedPerSecond ?? 0) * (1 - failedShare);
+}
+
+/** A thread that is busy for at least this share of the time is the bottleneck. */
+const BUSY_SHARE = 0.9;
+
+/** @param usage.machineCores - the cores in use by all programs; undefined if unknown */
+export function findBottleneck(usage: {
+  readonly nodes: Readonly<Record<string, ResourceUse>>;
+  readonly generator: ResourceUse;
+  readonly machineCores: number | undefined;
+  readonly cores: number;
+}): Bottleneck {
+  const { nodes, generator, machineCores, cores } = usage;
+  if (generator.busiestThread >= BUSY_SHARE) return { type: 'generator' };
+  const busy = Object.entries(nodes).find(([, { busiestThread }]) => busiestThread >= BUSY_SHARE);
+  if (busy !== undefined) return { type: 'server', node: busy[0] };
+  if (machineCores === undefined) return { type: 'unknown' };
+  return { type: machineCores >= BUSY_SHARE * cores ? 'machine' : 'waiting' };
+}

@@ -1,0 +1,321 @@
+import { formatDuration } from '../../lib/duration.ts';
+import type {
+  DiskFacts,
+  EngineFacts,
+  EngineFailure,
+  EtcdFacts,
+  Facts,
+  MachineFacts,
+  ContainerCapabilities,
+} from './facts.ts';
+
+export type Check = {
+  readonly name: string;
+  readonly found: string;
+  /** A short description of what the checked resource is needed for. */
+  readonly why: string;
+} & (
+  | { readonly status: 'ok' }
+  /** `fix` is a command that can be pasted into a shell. */
+  | { readonly status: 'warning' | 'cannot'; readonly fix: string; readonly detail?: string }
+);
+
+/** Whether one kind of run works on this machine. */
+export interface RunMode {
+  readonly command: string;
+  readonly works: boolean;
+}
+
+export interface Diagnosis {
+  /** The checks for every run. */
+  readonly machine: readonly Check[];
+  /** The checks for `--cluster docker`. */
+  readonly containers: readonly Check[];
+  /** The checks for third-party systems. */
+  readonly systems: readonly Check[];
+  readonly ways: readonly RunMode[];
+  /** True if a default `gong run` works, with the reference node as local processes. */
+  readonly isFit: boolean;
+}
+
+const MIB = 2 ** 20;
+const GIB = 2 ** 30;
+/** Enough memory for the checker's default budget, five nodes and the clients. */
+const MEMORY_AMPLE = 3 * GIB;
+const MEMORY_MIN = 512 * MIB;
+/** The ample size holds a nightly suite, and the minimum holds one short run. */
+const DISK_AMPLE = 5 * GIB;
+const DISK_MIN = 100 * MIB;
+const FILES_AMPLE = 1_024;
+const FILES_MIN = 256;
+/** The clock must resolve latencies of a few hundred microseconds. */
+const CLOCK_STEP_NS_MAX = 10_000;
+/** Reading one of these clock sources takes as long as several requests. */
+const SLOW_CLOCKS = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
+
+/** Evaluates the collected facts. This function performs no I/O. */
+export function diagnose({ machine, engine, etcd }: Facts): Diagnosis {
+  const { platform } = machine;
+  const own = [
+    {
+      name: 'node',
+      status: 'ok',
+      found: machine.nodeVersion,
+      why: 'runs Gong and its nodes',
+    } as const,
+    checkCores(machine),
+    checkMemory(machine),
+    ...machine.disks.map(checkDisk),
+    checkOpenFiles(machine),
+    checkPorts(machine),
+    checkClock(machine),
+  ];
+  const containers =
+    'code' in engine ? [describeEngineFailure(engine, platform)] : checkEngine(engine);
+  const isFit = own.every(({ status }) => status !== 'cannot');
+  const hasContainers = containers.every(({ status }) => status !== 'cannot');
+  return {
+    machine: own,
+    containers,
+    systems: [checkEtcd(etcd, platform)],
+    ways: listRunModes({ isFit, hasContainers, hasEtcd: etcd.version !== undefined }),
+    isFit,
+  };
+}
+
+function checkCores({ cores, load }: MachineFacts): Check {
+  const facts = {
+    name: 'cores',
+    found: `${cores}, load ${load.toFixed(1)}`,
+    why: 'for nodes, clients, checker',
+  };
+  if (load > 1.5 * cores) {
+    const detail = 'the CPUs are busy, so latencies measured now are unreliable';
+    return { ...facts, status: 'warning', detail, fix: 'ps aux -r | head' };
+  }
+  if (cores > 1) return { ...facts, status: 'ok' };
+  return { ...facts, status: 'warning', fix: 'npx gong run --nodes 3 --rate 100/s' };
+}
+
+function checkMemory({ memoryBytes }: MachineFacts): Check {
+  const found = `${formatSize(memoryBytes)} free`;
+  const facts = { name: 'memory', found, why: 'checker uses up to 2 GiB' };
+  if (memoryBytes >= MEMORY_AMPLE) return { ...facts, status: 'ok' };
+  return {
+    ...facts,
+    status: memoryBytes < MEMORY_MIN ? 'cannot' : 'warning',
+    fix: 'npx gong run --nodes 3 --budget 60s,512MiB',
+  };
+}
+
+function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Check {
+  const isResults = use === 'results';
+  const facts = {
+    name: isResults ? 'results' : 'scratch',
+    found: isWritable ? `${formatSize(freeBytes)} free` : 'not writable',
+    why: isResults ? 'histories, logs, reports' : 'node data directories',
+  };
+  if (isWritable && freeBytes >= DISK_AMPLE) return { ...facts, status: 'ok' };
+  if (isWritable && freeBytes >= DISK_MIN) {
+    return {
+      ...facts,
+      status: 'warning',
+      detail: directory,
+      fix: 'npx gong run --max-disk 500MiB',
+    };
+  }
+  return {
+    ...facts,
+    status: 'cannot',
+    detail: directory,
+    fix: isResults ? 'npx gong run --results-dir "$HOME/gong"' : 'TMPDIR="$HOME" npx gong run',
+  };
+}
+
+function checkOpenFiles({ filesMax }: MachineFacts): Check {
+  const why = 'one per connection';
+  if (filesMax === undefined) return { name: 'files', status: 'ok', found: 'limit unknown', why };
+  const found = filesMax === Infinity ? 'no limit' : `limit ${filesMax}`;
+  if (filesMax >= FILES_AMPLE) return { name: 'files', status: 'ok', found, why };
+  const status = filesMax < FILES_MIN ? 'cannot' : 'warning';
+  return { name: 'files', status, found, why, fix: 'ulimit -n 4096' };
+}
+
+function checkPorts({ ports, platform }: MachineFacts): Check {
+  const facts = { name: 'ports', why: `for ${ports.nodes} nodes and their links` };
+  if (ports.failure === undefined) {
+    return { ...facts, status: 'ok', found: `${ports.needed} of ${ports.needed} free` };
+  }
+  return {
+    ...facts,
+    status: 'cannot',
+    found: 'too few free',
+    detail: ports.failure,
+    fix: platform === 'linux' ? 'ss -ltnp' : 'lsof -nP -iTCP -sTCP:LISTEN',
+  };
+}
+
+function checkClock({ clock: { source, stepNs } }: MachineFacts): Check {
+  const facts = {
+    name: 'clock',
+    found: `${source === undefined ? '' : `${source}, `}${formatDuration(stepNs)} steps`,
+    why: 'measures latencies',
+  };
+  const isSlow = source !== undefined && SLOW_CLOCKS.includes(source);
+  if (!isSlow && stepNs <= CLOCK_STEP_NS_MAX) return { ...facts, status: 'ok' };
+  return {
+    ...facts,
+    status: 'warning',
+    detail: 'latency measurements are coarse; verdicts are not affected',
+    fix: 'cat /sys/devices/system/clocksource/*/available_clocksource',
+  };
+}
+
+/** A short description and a fix command for each Docker error code. */
+const ENGINE_FAILURES: Readonly<
+  Record<string, { readonly found: string; readonly linux: string; readonly other: string }>
+> = {
+  'GONG-E200': {
+    found: 'Docker not installed',
+    linux: 'sudo apt-get install -y docker.io',
+    other: 'brew install --cask docker && open -a Docker',
+  },
+  'GONG-E201': {
+    found: 'Docker not running',
+    linux: 'sudo systemctl start docker',
+    other: 'open -a Docker',
+  },
+  'GONG-E202': {
+    found: 'permission denied',
+    linux: 'sudo usermod -aG docker "$USER" && newgrp docker',
+    other: 'open -a Docker',
+  },
+  'GONG-E209': {
+    found: 'client library missing',
+    linux: 'npm ci',
+    other: 'npm ci',
+  },
+  'GONG-E270': {
+    found: 'Docker too old',
+    linux: 'sudo apt-get update && sudo apt-get install -y docker.io',
+    other: 'brew upgrade --cask docker',
+  },
+};
+
+function describeEngineFailure(failure: EngineFailure, platform: string): Check {
+  const known = ENGINE_FAILURES[failure.code];
+  const fix = (platform === 'linux' ? known?.linux : known?.other) ?? 'docker version';
+  return {
+    name: 'engine',
+    status: 'cannot',
+    found: known?.found ?? 'no response',
+    why: 'runs nodes in containers',
+    detail: `${failure.what}: ${failure.why}`,
+    // Without the client library, no other engine would work either.
+    fix:
+      failure.dockerHost === undefined || failure.code === 'GONG-E209' ? fix : 'unset DOCKER_HOST',
+  };
+}
+
+function checkEngine(engine: EngineFacts): readonly Check[] {
+  const { version, apiVersion, inside, powers } = engine;
+  const found = `Docker ${version.replace(/\+.*/, '')}, API ${apiVersion}`;
+  return [
+    { name: 'engine', status: 'ok', found, why: 'runs nodes in containers' },
+    ...(inside === undefined ? [] : [sharedNetwork(inside)]),
+    checkImages(engine),
+    ...(typeof powers === 'string' ? [describeSkippedProbe(powers)] : checkCapabilities(powers)),
+  ];
+}
+
+/** Inside a container, Gong cannot reach published ports and joins the nodes' network instead. */
+function sharedNetwork(container: string): Check {
+  const found = `in ${container.slice(0, 20)}`;
+  return { name: 'network', status: 'ok', found, why: 'Gong joins the node network' };
+}
+
+function describeSkippedProbe(reason: 'no image' | 'too slow'): Check {
+  const facts = { name: 'faults', status: 'warning', found: 'not tested' } as const;
+  const why = 'container fault support';
+  return reason === 'no image'
+    ? { ...facts, why, fix: 'npx gong image build tools && npx gong doctor' }
+    : { ...facts, why, detail: 'Docker is too busy to start a container', fix: 'docker ps' };
+}
+
+function checkImages({ imagesMissing, hasPackages }: EngineFacts): Check {
+  const facts = { name: 'images', why: 'container images for nodes' };
+  if (imagesMissing.length === 0) return { ...facts, status: 'ok', found: 'all built' };
+  const detail = hasPackages
+    ? 'the first run builds the images that it needs, which takes about a minute'
+    : 'the first run builds the images that it needs, which requires access to a registry';
+  return {
+    ...facts,
+    status: 'warning',
+    found: `${imagesMissing.length} not built`,
+    detail: `${imagesMissing.join(', ')}: ${detail}`,
+    fix: 'npx gong image build',
+  };
+}
+
+function checkCapabilities({
+  iptables,
+  queues,
+  hasFreezer,
+  hasLoopDevices,
+}: ContainerCapabilities): readonly Check[] {
+  const rules = { name: 'cuts', why: 'partition, slow, loss' };
+  const pauses = { name: 'pauses', why: 'pause' };
+  const rates = { name: 'rates', why: 'bandwidth' };
+  const disks = { name: 'disks', why: 'power failure, lost writes' };
+  // Proxies inject delays, because the kernel's netem module is often missing.
+  const netem = queues.includes('netem') ? 'tbf, netem' : 'tbf; no netem needed';
+  const module = (name: string): string => `sudo modprobe ${name}`;
+  return [
+    iptables.length > 0
+      ? { ...rules, status: 'ok', found: `iptables (${iptables.join(', ')})` }
+      : { ...rules, status: 'cannot', found: 'no iptables rules', fix: module('nf_tables') },
+    hasFreezer
+      ? { ...pauses, status: 'ok', found: 'freezer' }
+      : { ...pauses, status: 'warning', found: 'no freezer', fix: 'mount | grep cgroup' },
+    queues.includes('tbf')
+      ? { ...rates, status: 'ok', found: netem }
+      : { ...rates, status: 'warning', found: 'no tbf', fix: module('sch_tbf') },
+    hasLoopDevices
+      ? { ...disks, status: 'ok', found: 'loop devices' }
+      : { ...disks, status: 'warning', found: 'no loop devices', fix: module('loop') },
+  ];
+}
+
+function checkEtcd({ version }: EtcdFacts, platform: string): Check {
+  const facts = { name: 'etcd', why: 'for --target etcd' };
+  if (version !== undefined) return { ...facts, status: 'ok', found: version };
+  return {
+    ...facts,
+    status: 'warning',
+    found: 'not installed',
+    detail: 'etcd can still run in containers; install it to run it as local processes',
+    fix: platform === 'linux' ? 'sudo apt-get install -y etcd-server' : 'brew install etcd',
+  };
+}
+
+function listRunModes(has: {
+  readonly isFit: boolean;
+  readonly hasContainers: boolean;
+  readonly hasEtcd: boolean;
+}): readonly RunMode[] {
+  const { isFit, hasContainers, hasEtcd } = has;
+  const inContainers = isFit && hasContainers;
+  const command = 'npx gong run --target etcd';
+  return [
+    { command: 'npx gong run --cluster local', works: isFit },
+    { command: 'npx gong run --cluster docker', works: inContainers },
+    hasEtcd || !inContainers
+      ? { command, works: isFit && hasEtcd }
+      : { command: `${command} --cluster docker`, works: true },
+  ];
+}
+
+/** Formats a size such as `18.8 GiB`. */
+function formatSize(bytes: number): string {
+  return bytes >= GIB ? `${(bytes / GIB).toFixed(1)} GiB` : `${Math.floor(bytes / MIB)} MiB`;
+}

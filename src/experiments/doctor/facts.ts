@@ -1,0 +1,74 @@
+/** The raw observations of this machine, which `diagnose` evaluates. */
+export interface Facts {
+  readonly machine: MachineFacts;
+  readonly engine: EngineFacts | EngineFailure;
+  readonly etcd: EtcdFacts;
+}
+
+export interface MachineFacts {
+  readonly platform: string;
+  readonly nodeVersion: string;
+  readonly cores: number;
+  /** The one-minute load average. */
+  readonly load: number;
+  /** The memory available to a new process. */
+  readonly memoryBytes: number;
+  readonly disks: readonly DiskFacts[];
+  /** The limit on open file descriptors; undefined if it cannot be determined. */
+  readonly filesMax: number | undefined;
+  readonly ports: {
+    readonly needed: number;
+    readonly nodes: number;
+    /** The reason why the ports could not be claimed; undefined on success. */
+    readonly failure: string | undefined;
+  };
+  readonly clock: {
+    /** The clock source, such as `tsc` or `hpet`; undefined if the kernel does not expose it. */
+    readonly source: string | undefined;
+    /** The smallest observed clock increment. */
+    readonly stepNs: number;
+  };
+}
+
+export interface DiskFacts {
+  readonly use: 'results' | 'temporary';
+  readonly directory: string;
+  readonly isWritable: boolean;
+  readonly freeBytes: number;
+}
+
+export interface EngineFacts {
+  readonly version: string;
+  readonly apiVersion: string;
+  /** The name of the container that Gong runs in; undefined outside a container. */
+  readonly inside?: string | undefined;
+  readonly imagesMissing: readonly string[];
+  /** True if Debian packages are available, from which images can be built without a registry. */
+  readonly hasPackages: boolean;
+  /** The container capabilities, or the reason why the probe was skipped. */
+  readonly powers: ContainerCapabilities | 'no image' | 'too slow';
+}
+
+/** The fault injection features that work in containers without privileges on the host. */
+export interface ContainerCapabilities {
+  /** The iptables backends that accept all of Gong's rules. */
+  readonly iptables: readonly ('nft' | 'legacy')[];
+  /** The available queueing disciplines: tbf limits bandwidth; netem is optional. */
+  readonly queues: readonly ('tbf' | 'netem')[];
+  readonly hasFreezer: boolean;
+  readonly hasLoopDevices: boolean;
+}
+
+/** The error that `gong run --cluster docker` would report. */
+export interface EngineFailure {
+  readonly code: string;
+  readonly what: string;
+  readonly why: string;
+  /** The value of `DOCKER_HOST`, which may point to the wrong engine. */
+  readonly dockerHost: string | undefined;
+}
+
+export interface EtcdFacts {
+  /** The version of the etcd in PATH; undefined if there is none. */
+  readonly version: string | undefined;
+}

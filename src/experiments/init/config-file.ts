@@ -1,0 +1,33 @@
+export interface InitialSuite {
+  readonly target: string;
+  readonly name: string;
+  /** The first workload must suit every store of this kind, because the first run uses it. */
+  readonly workloads: readonly [string, ...string[]];
+  readonly options: Readonly<Record<string, string | number>>;
+  /** A comment for the generated file that suggests more faults. */
+  readonly hint: string;
+}
+
+export function configFile({ target, name, workloads, options, hint }: InitialSuite): string {
+  const written = Object.entries(options)
+    .map(([option, value]) => `${option}: ${typeof value === 'number' ? value : quote(value)}`)
+    .join(', ');
+  return `import { defineConfig } from 'gong/config';
+
+export const config = defineConfig({
+  suites: {
+    nightly: {
+      targets: [{ target: ${quote(target)}, name: ${quote(name)}, options: { ${written} } }],
+      workloads: [${workloads.map(quote).join(', ')}],
+      // ${hint}
+      nemeses: [${'nodes' in options ? "'none', 'pause'" : "'none'"}],
+      budget: '1h',
+    },
+  },
+});
+`;
+}
+
+function quote(text: string): string {
+  return `'${text.replaceAll("'", '%27')}'`;
+}

@@ -1,0 +1,92 @@
+import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
+import type { SimulatedAmount } from './simulated.ts';
+
+/** One combination of target, workload, faults and settings in a suite. */
+export interface Combination {
+  /** An id such as `store register kill a=b`, which is stable across nightly runs. */
+  readonly id: string;
+  /** The target's name in reports. */
+  readonly target: string;
+  /** The options of `gong run` or `gong sim`, with camel-case names. */
+  readonly options: CombinationOptions;
+  /** The amount of simulation for `gong sim`; undefined for runs with real processes. */
+  readonly simulated?: SimulatedAmount;
+  /** The planted bugs that can have an effect on this combination. */
+  readonly plantedBugs?: readonly string[];
+}
+
+export type CombinationOptions = Readonly<Record<string, string | readonly string[]>>;
+
+/** The workloads and faults to use for a target if the suite lists none. */
+export interface TargetDefaults {
+  readonly workloads: readonly string[];
+  readonly nemeses: readonly string[];
+}
+
+/** Expands a suite into combinations. `defaultsOf` supplies omitted workloads and faults. */
+export async function expandSuite(
+  suite: SuiteConfig,
+  defaultsOf: (options: CombinationOptions) => Promise<TargetDefaults>,
+): Promise<readonly Combination[]> {
+  const combinations: Combination[] = [];
+  for (const entry of suite.targets ?? ['raft']) {
+    const own: SuiteTarget = typeof entry === 'string' ? { target: entry } : entry;
+    const base = {
+      ...stringifyOptions(suite.options),
+      ...stringifyOptions(own.options),
+      target: own.target,
+    };
+    const needsDefaults = suite.workloads === undefined || suite.nemeses === undefined;
+    const defaults = needsDefaults ? await defaultsOf(base) : undefined;
+    const workloads = suite.workloads ?? defaults?.workloads ?? [];
+    const nemeses = suite.nemeses ?? defaults?.nemeses ?? [];
+    for (const workload of workloads) {
+      for (const nemesis of nemeses) {
+        for (const settings of own.settings ?? suite.settings ?? [{}]) {
+          const set = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
+          const target = own.name ?? own.target;
+          combinations.push({
+            id: [target, workload, nemesis, ...set].join(' '),
+            target,
+            options: { ...base, workload, nemesis, ...(set.length === 0 ? {} : { set }) },
+          });
+        }
+      }
+    }
+  }
+  return combinations;
+}
+
+function stringifyOptions(options: RunOptions = {}): CombinationOptions {
+  return Object.fromEntries(
+    Object.entries(options)
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]: [string, string | number | readonly string[]]) => [
+        name,
+        typeof value === 'number' ? String(value) : value,
+      ]),
+  );
+}
+
+/** Converts options to command-line arguments: `readMode` becomes `--read-mode`. */
+export function optionsToArgs(options: CombinationOptions): readonly string[] {
+  return Object.entries(options).flatMap(([name, value]) => {
+    const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+    return typeof value === 'string' ? [flag, value] : value.flatMap((one) => [flag, one]);
+  });
+}
+
+/**
+ * Returns the combinations of one shard; each belongs to exactly one shard. They are grouped by
+ * fault and dealt round-robin, so that no shard gets a single fault for all workloads.
+ */
+export function selectShard(
+  combinations: readonly Combination[],
+  { index, count }: { readonly index: number; readonly count: number },
+): readonly Combination[] {
+  const byFaults = [
+    ...Map.groupBy(combinations, ({ options }) => options['nemesis']).values(),
+  ].flat();
+  const own = new Set(byFaults.filter((_, i) => i % count === index - 1));
+  return combinations.filter((combination) => own.has(combination));
+}

@@ -1,0 +1,97 @@
+import type { DetectionCounts } from './detection-rate.ts';
+import { decideOutcome, type FailureReason } from '../outcome/outcome.ts';
+import { infrastructureReason } from './outcome.ts';
+import { distinctPrograms, type NightlyFinding, type Shard, type ShardResult } from './result.ts';
+
+/**
+ * Combines shards into the result that a single machine would have reported.
+ *
+ * @param shards - distinct shards of one suite; not empty
+ * @param night - the name of the merged nightly run
+ */
+export function joinShards(shards: readonly ShardResult[], night: string): ShardResult {
+  const [first] = shards;
+  if (first === undefined) throw new Error('expected at least one shard');
+  const { suite, shard } = first;
+  const combinations = shards.find((each) => each.combinations.length > 0)?.combinations ?? [];
+  const missing = missingShards(shards, shard).map(
+    (each) => `shard ${formatShard(each)} is missing, so its combinations have no results`,
+  );
+  const { exit, reasons } = decideOutcome(
+    [],
+    [...shards.flatMap(reasonsWithShard), ...missing.map(infrastructureReason)],
+  );
+  const cells = new Map(shards.flatMap((each) => each.cells).map((cell) => [cell.cell, cell]));
+  const names = [...new Set([...combinations, ...cells.keys()])];
+  const findings = joinFindings(shards.flatMap((each) => each.findings));
+  const blind = shards.flatMap((each) =>
+    each.blind === null ? [] : [`on shard ${formatShard(each.shard)} ${each.blind}`],
+  );
+  return {
+    schema: 1,
+    night,
+    suite,
+    startedAt: shards.map(({ startedAt }) => startedAt).toSorted()[0] ?? '',
+    exit,
+    reasons,
+    excused: shards.flatMap(({ excused }) => excused),
+    seconds: shards.reduce((sum, { seconds }) => sum + seconds, 0),
+    findings,
+    controls: sumDetections(shards.map(({ controls }) => controls)),
+    clientControls: sumDetections(shards.flatMap(({ clientControls }) => clientControls ?? [])),
+    maskedControls: shards.reduce((sum, { maskedControls = 0 }) => sum + maskedControls, 0),
+    controlCrashes: shards.flatMap(({ controlCrashes = [] }) => controlCrashes),
+    // All shards plan from the same log, so the largest count includes the others.
+    earlierControls: shards
+      .map(({ earlierControls }) => earlierControls)
+      .reduce((a, b) => (b.planted > a.planted ? b : a)),
+    blind: blind.length === 0 || findings.length > 0 ? null : blind.join('; '),
+    cells: names.map(
+      (cell) => cells.get(cell) ?? { cell, runs: 0, exit: null, why: null, lastAt: null },
+    ),
+    problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
+    shard: { index: 1, count: 1 },
+    programs: distinctPrograms(shards.flatMap(({ programs = [] }) => programs)),
+    combinations: names,
+    simulated: names.flatMap((id) =>
+      shards.flatMap(({ simulated }) => simulated.filter(({ cell }) => cell === id)),
+    ),
+  };
+}
+
+export function formatShard({ index, count }: Shard): string {
+  return `${index}/${count}`;
+}
+
+/** Attributes the reasons that concern a whole shard to that shard. */
+function reasonsWithShard({ reasons, shard }: ShardResult): readonly FailureReason[] {
+  const name = `shard ${formatShard(shard)}`;
+  return reasons.map((reason) => ({ ...reason, subject: reason.subject ?? name }));
+}
+
+function sumDetections(all: readonly DetectionCounts[]): DetectionCounts {
+  return {
+    planted: all.reduce((sum, { planted }) => sum + planted, 0),
+    found: all.reduce((sum, { found }) => sum + found, 0),
+  };
+}
+
+function missingShards(shards: readonly ShardResult[], { count }: Shard): readonly Shard[] {
+  const there = new Set(shards.map(({ shard }) => shard.index));
+  return Array.from({ length: count }, (_, i) => ({ index: i + 1, count })).filter(
+    ({ index }) => !there.has(index),
+  );
+}
+
+/** Merges findings by name and keeps the command with the highest reproduction rate. */
+function joinFindings(all: readonly NightlyFinding[]): readonly NightlyFinding[] {
+  return [...Map.groupBy(all, ({ name }) => name)]
+    .map(([name, alike]): NightlyFinding => {
+      const [again = null] = alike
+        .flatMap((finding) => finding.again ?? [])
+        .toSorted((a, b) => b.failed / Math.max(1, b.runs) - a.failed / Math.max(1, a.runs));
+      const text = alike.find((finding) => finding.sentence !== null)?.sentence ?? null;
+      return { name, sentence: text, runs: alike.flatMap(({ runs }) => runs), again };
+    })
+    .toSorted((a, b) => b.runs.length - a.runs.length);
+}

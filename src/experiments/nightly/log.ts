@@ -1,0 +1,162 @@
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { z } from 'zod';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { TestedProgram } from '../../results/program.ts';
+import { writeError } from '../../results/write-error.ts';
+
+/** A tested program and the name of its target in the suite. */
+export type TargetProgram = TestedProgram & { readonly target: string };
+
+export interface LoggedRun {
+  readonly type: 'run';
+  /** The directory name of the nightly run. */
+  readonly night: string;
+  readonly cell: string;
+  readonly seed: string;
+  /**
+   * `search` looks for bugs, `repeat` tries to reproduce a finding with fewer faults, and `control`
+   * is a self-test with a planted bug.
+   */
+  readonly purpose: 'search' | 'repeat' | 'control';
+  /** The end time, in ISO 8601 format. */
+  readonly at: string;
+  readonly seconds: number;
+  /** Null if the run reported no exit code. */
+  readonly exit: number | null;
+  readonly finding?: string;
+  /** The most serious kind of violation that `--expect` does not cover. */
+  readonly anomaly?: AnomalyKind;
+  /** The violations that `--expect` covers. */
+  readonly excused?: readonly {
+    readonly kind: AnomalyKind;
+    readonly count: number;
+    readonly excuse?: string | undefined;
+  }[];
+  /** The name of the target that was abandoned after this run. */
+  readonly abandoned?: string;
+  /** The explanation of why the run did not pass. */
+  readonly sentence?: string;
+  /** For a repeat: the name of the reproduction attempt. */
+  readonly attempt?: string;
+  /** For a self-test: the planted bug. */
+  readonly plantedBug?: string;
+  readonly plantedIn?: 'client' | 'node' | 'simulator';
+  /** For a self-test: true if `--expect` excused all of its violations. */
+  readonly isMasked?: boolean;
+  /** For a self-test with a client bug: the name of the store's crash, if it crashed. */
+  readonly crash?: string;
+  readonly directory?: string;
+  /** For a search run with real processes: the tested program. */
+  readonly program?: TargetProgram;
+  /** For a simulated run: the range of seeds to search, such as `1..10`. */
+  readonly seeds?: string;
+  /** For a simulated run: a hash of all events, which depends only on the seeds. */
+  readonly digest?: string;
+  /** For a simulated run with a finding: the command that reproduces it deterministically. */
+  readonly again?: string;
+  /** For a run with real processes: a digest of its target that is equal on all shards. */
+  readonly build?: { readonly target: string; readonly digest: string };
+  /** A hash that changes when the target, its program or its settings change. */
+  readonly version: string;
+}
+
+/** The start or end of a nightly run. A run without an end mark can be resumed. */
+export interface NightlyMark {
+  readonly type: 'begin' | 'end';
+  readonly night: string;
+  readonly suite: string;
+  readonly shard: string;
+  readonly at: string;
+  /** For an `end` mark: the exit code. Logs of earlier versions lack it. */
+  readonly exit?: number;
+  /** For a merged nightly run: its original name on the shard's machine. */
+  readonly shardNight?: string;
+}
+
+/** Records a merge. From this line on, the shards' runs belong to the merged nightly run. */
+export interface MergeMark {
+  readonly type: 'merged';
+  readonly night: string;
+  /** The names of the shards' nightly runs. */
+  readonly shards: readonly string[];
+}
+
+export type NightlyLogLine = LoggedRun | NightlyMark | MergeMark;
+
+/**
+ * The append-only log of all nightly runs, with one line per finished run. A line torn by a kill is
+ * ignored, so that run counts as not done.
+ */
+export class NightlyLog {
+  readonly #path: string;
+  #lines: NightlyLogLine[];
+  #isTorn = false;
+
+  constructor(path: string) {
+    this.#path = path;
+    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+    this.#isTorn = text !== '' && !text.endsWith('\n');
+    this.#lines = text.split('\n').flatMap(readLine);
+    for (const line of this.#lines) if (line.type === 'merged') this.#merge(line);
+  }
+
+  get runs(): readonly LoggedRun[] {
+    return this.#lines.filter((line) => line.type === 'run');
+  }
+
+  get marks(): readonly NightlyMark[] {
+    return this.#lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
+  }
+
+  /** Appends other machines' logs, without duplicates. @throws UserError GONG-E041 */
+  importLogs(others: readonly string[]): void {
+    const known = new Set(readTextLines(this.#path));
+    for (const line of others.flatMap(readTextLines)) {
+      if (known.has(line)) continue;
+      known.add(line);
+      for (const read of readLine(line)) this.add(read);
+    }
+  }
+
+  /** @throws UserError GONG-E041 if the write fails; the line still stays in memory */
+  add(line: NightlyLogLine): void {
+    this.#lines.push(line);
+    if (line.type === 'merged') this.#merge(line);
+    try {
+      appendFileSync(this.#path, `${this.#isTorn ? '\n' : ''}${JSON.stringify(line)}\n`);
+    } catch (cause) {
+      throw writeError(this.#path, cause);
+    }
+    this.#isTorn = false;
+  }
+
+  #merge({ night, shards }: MergeMark): void {
+    this.#lines = this.#lines.map((line) => {
+      if (line.type === 'merged' || !shards.includes(line.night)) return line;
+      if (line.type === 'run') return { ...line, night };
+      // A killed shard must not be resumed, because its results are already published.
+      return { ...line, type: 'end', night, shardNight: line.night };
+    });
+  }
+}
+
+/** Returns the lines of a log as written, without applying merges. A missing log has no lines. */
+export function readLogLines(path: string): readonly NightlyLogLine[] {
+  return readTextLines(path).flatMap(readLine);
+}
+
+function readTextLines(path: string): readonly string[] {
+  return existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
+}
+
+/** Checks only the fields that every line of every released version has. */
+const LOG_LINE = z.object({ type: z.enum(['run', 'begin', 'end', 'merged']), night: z.string() });
+
+function readLine(line: string): readonly NightlyLogLine[] {
+  try {
+    const parsed: unknown = JSON.parse(line);
+    return LOG_LINE.safeParse(parsed).success ? [parsed as NightlyLogLine] : [];
+  } catch {
+    return [];
+  }
+}

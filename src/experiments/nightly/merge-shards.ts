@@ -1,0 +1,268 @@
+import { existsSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
+import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { type MergeMark, NightlyLog, readLogLines } from './log.ts';
+import { shellQuote } from '../../report/index.ts';
+import { writeError } from '../../results/write-error.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { appendToJobSummary } from '../run/save.ts';
+import {
+  findNightlyRuns,
+  LOG_FILE,
+  NIGHTLY_DIRECTORY,
+  RESULT_FILE,
+  type NightlySource,
+  parseSuiteName,
+} from './find-nightly-runs.ts';
+import { joinShards, formatShard } from './join-shards.ts';
+import { infrastructureReason, addReasons } from './outcome.ts';
+import type { NightlyFinding, ShardResult } from './result.ts';
+import { explainOutdated } from './outdated-shards.ts';
+import { noNightlyRunError, readShard, type ShardRun } from './read-shard.ts';
+import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
+
+interface MergeOptions {
+  readonly resultsDir: string;
+  readonly force?: boolean;
+  /** The suite to merge; defaults to the suite that ran last. */
+  readonly suite?: string;
+}
+
+/** Returns the directory of the first nightly run in or below a directory, if any. */
+export function findFirstNightlyRun(directory: string): string | undefined {
+  const [source] = findNightlyRuns(directory);
+  return source && path.join(source.nights, source.night ?? '');
+}
+
+/** `gong merge` for nightly runs. @throws the errors of `mergeShards` */
+export async function mergeNightlyRuns(
+  directories: readonly string[],
+  flags: MergeOptions & { readonly json?: boolean },
+): Promise<ExitCode> {
+  const { folder, result } = await mergeShards(directories, flags);
+  return printNightlyResult(folder, result, flags.json === true);
+}
+
+/**
+ * Merges the results of `gong nightly --shard` from several machines and saves them as one nightly
+ * run.
+ *
+ * @throws UserError (`usage`) GONG-E411 if a directory has no nightly run, GONG-E412 for shards of
+ *   different suites, GONG-E413 for a duplicate shard, GONG-E561 if another suite failed;
+ *   (`infrastructure`) GONG-E041
+ */
+export async function mergeShards(
+  directories: readonly string[],
+  { resultsDir, force = false, suite }: MergeOptions,
+): Promise<SavedNightlyRun> {
+  const nights = path.join(resultsDir, NIGHTLY_DIRECTORY);
+  const sources = findSources(directories);
+  const merges = readMerges([nights, ...sources.map((source) => source.nights)]);
+  const shards = readShards(directories, sources, suite).toSorted(byShardIndex);
+  assertCompatibleShards(shards);
+  if (suite === undefined) refuseFailedSuites(sources, merges);
+  const outdated = new Map(
+    force ? [] : shards.map((shard) => [shard, explainOutdated(shard, shards, merges)]),
+  );
+  const current = shards
+    .filter((shard) => outdated.get(shard) === undefined)
+    .map(({ result }) => result);
+  const names = current.map(({ night }) => night);
+  const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
+  const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
+  const folder = path.join(nights, night);
+  await makeDirectory(folder);
+  const moved = [];
+  for (const shard of shards) {
+    const result = await relocateShard(folder, shard);
+    const why = outdated.get(shard);
+    moved.push(why === undefined ? result : markOutdated(result, why));
+  }
+  const result = { ...joinShards(moved, night), startedAt };
+  const log = new NightlyLog(path.join(nights, LOG_FILE));
+  log.importLogs(shards.map((shard) => path.join(shard.folder, '..', LOG_FILE)));
+  log.add({ type: 'merged', night, shards: names });
+  await saveNightlyReports(folder, result, log);
+  await appendToJobSummary(path.join(folder, 'summary.md'));
+  return { folder, result };
+}
+
+function findSources(directories: readonly string[]): readonly NightlySource[] {
+  const found = directories.map((directory) => ({
+    directory,
+    sources: findNightlyRuns(directory),
+  }));
+  const sources = found.flatMap((each) => each.sources);
+  // With a single unpacked results directory, `parts/*` also names the siblings of `nights`.
+  const roots = new Set(sources.map(({ nights }) => path.resolve(nights, '..')));
+  const empty = found.find(
+    (each) => each.sources.length === 0 && !roots.has(path.resolve(each.directory, '..')),
+  );
+  if (empty !== undefined) {
+    throw noNightlyRunError(
+      empty.directory,
+      `it contains neither ${RESULT_FILE} nor ${NIGHTLY_DIRECTORY}/${LOG_FILE}`,
+    );
+  }
+  return sources;
+}
+
+function readMerges(folders: readonly string[]): readonly MergeMark[] {
+  return folders
+    .flatMap((nights) => readLogLines(path.join(nights, LOG_FILE)))
+    .filter((line) => line.type === 'merged');
+}
+
+/** A machine that started no nightly run yields no shard, which then counts as missing. */
+function readShards(
+  directories: readonly string[],
+  sources: readonly NightlySource[],
+  suite: string | undefined,
+): readonly ShardRun[] {
+  const shards = sources.flatMap((source) => {
+    const night = [source.night, ...source.otherNights].find(
+      (name) => suite === undefined || parseSuiteName(name ?? '') === suite,
+    );
+    return night === undefined ? [] : [readShard({ ...source, night })];
+  });
+  if (shards.length > 0) return shards;
+  const why =
+    suite === undefined
+      ? 'the log lists only nightly runs that were already merged'
+      : `no machine has a nightly run of the suite ${suite}`;
+  throw noNightlyRunError(directories.join(', '), why);
+}
+
+/** The failures of an outdated shard still count. Its passes do not. */
+function markOutdated(result: ShardResult, why: string): ShardResult {
+  const { night, problems, cells, reasons } = result;
+  const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
+  const none = { planted: 0, found: 0 };
+  return {
+    ...addReasons(result, [infrastructureReason(text)]),
+    seconds: 0,
+    controls: none,
+    clientControls: none,
+    cells: cells.filter(({ cell }) => reasons.some(({ subject }) => subject === cell)),
+    problems: [`shard ${formatShard(result.shard)} is outdated`, ...problems],
+    simulated: [],
+  };
+}
+
+function byShardIndex(a: ShardRun, b: ShardRun): number {
+  return a.result.shard.index - b.result.shard.index;
+}
+
+function assertCompatibleShards(shards: readonly ShardRun[]): void {
+  const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
+  if (first === undefined) throw new Error('expected at least one shard');
+  const { suite, shard: part, combinations } = first.result;
+  const other = shards.find(
+    ({ result }) =>
+      result.suite !== suite ||
+      result.shard.count !== part.count ||
+      (result.combinations.length > 0 && !isDeepStrictEqual(result.combinations, combinations)),
+  );
+  if (other !== undefined) {
+    throw usageError({
+      code: 'GONG-E412',
+      what: `${first.folder} and ${other.folder} are not shards of the same nightly run`,
+      why: 'their suites or shard counts differ',
+      fix: 'merge only results of commands that differ in nothing but the index in --shard',
+    });
+  }
+  for (const [i, { folder, result }] of shards.entries()) {
+    const before = shards[i - 1];
+    if (before?.result.shard.index !== result.shard.index) continue;
+    throw usageError({
+      code: 'GONG-E413',
+      what: `shard ${formatShard(result.shard)} appears twice`,
+      why: `it is in ${before.folder} and in ${folder}`,
+      fix: 'remove one of them from the input',
+    });
+  }
+}
+
+/** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
+async function relocateShard(
+  folder: string,
+  { folder: from, result }: ShardRun,
+): Promise<ShardResult> {
+  const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
+    const { directory = '', ...rest } = located;
+    const localPath = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
+    return directory !== '' && existsSync(localPath)
+      ? { ...located, directory: localPath }
+      : (rest as Located);
+  };
+  const findings: NightlyFinding[] = [];
+  for (const finding of result.findings) {
+    const runs = finding.runs.map(relocate);
+    const again = finding.again && {
+      ...finding.again,
+      command: await relocateSchedule(finding.again.command, async (name) => {
+        const file = path.join(folder, `shard-${result.shard.index}-${name}`);
+        await copyIfPresent(path.join(from, name), file);
+        return file;
+      }),
+    };
+    findings.push({ ...finding, runs, again });
+  }
+  const { reasons, excused, controlCrashes = [] } = result;
+  return {
+    ...result,
+    findings,
+    controlCrashes: controlCrashes.map(relocate),
+    reasons: reasons.map(relocate),
+    excused: excused.map(relocate),
+  };
+}
+
+const SCHEDULE = /(?<=--schedule )(?:'[^']*'|\S+)/;
+
+async function relocateSchedule(
+  command: string,
+  move: (name: string) => Promise<string>,
+): Promise<string> {
+  const [written] = SCHEDULE.exec(command) ?? [];
+  if (written === undefined) return command;
+  const file = await move(path.basename(written.replaceAll("'", '')));
+  return command.replace(SCHEDULE, () => shellQuote(file));
+}
+
+async function copyIfPresent(from: string, to: string): Promise<void> {
+  if (!existsSync(from)) return;
+  try {
+    await copyFile(from, to);
+  } catch (cause) {
+    throw writeError(to, cause);
+  }
+}
+
+/** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
+function refuseFailedSuites(sources: readonly NightlySource[], merges: readonly MergeMark[]): void {
+  const merged = new Set(merges.flatMap(({ night, shards }) => [night, ...shards]));
+  const chosen = new Set(
+    sources.flatMap(({ night }) => (night === undefined ? [] : [parseSuiteName(night)])),
+  );
+  const others = sources.flatMap((source) =>
+    source.otherNights.map((night) => ({ ...source, night })),
+  );
+  for (const [suite, own] of Map.groupBy(others, ({ night }) => parseSuiteName(night))) {
+    if (chosen.has(suite) || own.every(({ night }) => merged.has(night))) continue;
+    const { exit } = joinShards(
+      own.map((source) => readShard(source).result),
+      suite,
+    );
+    if (exit === EXIT.pass) continue;
+    throw usageError({
+      code: 'GONG-E561',
+      what: `the directories also contain the suite ${suite}, which has exit code ${exit} and was not merged`,
+      why: `a merge covers one suite, and the result of ${[...chosen].join(', ')} would hide that failure`,
+      fix: `merge each suite separately, with ${[suite, ...chosen].map((name) => `--suite ${shellQuote(name)}`).join(' and then ')}`,
+    });
+  }
+}

@@ -1,0 +1,60 @@
+import type { LoggedRun } from './log.ts';
+import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
+import {
+  type CountedRun,
+  decideOutcome,
+  type FailureReason,
+  type SetOutcome,
+} from '../outcome/outcome.ts';
+
+/**
+ * Derives the exit code and reasons of a nightly run from its log.
+ *
+ * @param runs - in order, including those before an interruption
+ * @param problems - reasons that the log does not record
+ */
+export function decideNightlyOutcome(
+  runs: readonly LoggedRun[],
+  problems: readonly FailureReason[],
+): SetOutcome {
+  return decideOutcome(runs.map(countRun), [...listAbandoned(runs), ...problems]);
+}
+
+export function addReasons<Outcome extends SetOutcome>(
+  outcome: Outcome,
+  more: readonly FailureReason[],
+): Outcome {
+  const { exit, reasons } = decideOutcome([], [...outcome.reasons, ...more]);
+  return { ...outcome, exit, reasons };
+}
+
+/** Creates a reason for an infrastructure problem that concerns the whole nightly run. */
+export function infrastructureReason(text: string): FailureReason {
+  return { exit: EXIT.infrastructure, subject: null, text };
+}
+
+export function listAbandoned(runs: readonly LoggedRun[]): readonly FailureReason[] {
+  const byTarget = new Map(
+    runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),
+  );
+  return Array.from(byTarget, ([target, { exit, sentence = 'the run reported no error' }]) => ({
+    exit: exitOfProcess(exit),
+    subject: null,
+    text: `${target} was abandoned: ${sentence}`,
+  }));
+}
+
+function countRun(run: LoggedRun): CountedRun {
+  const { cell, seed, seeds, purpose, exit, finding, anomaly, sentence, directory, excused } = run;
+  const explained =
+    anomaly === undefined || sentence === undefined ? sentence : `${anomaly}: ${sentence}`;
+  return {
+    subject: cell,
+    exit,
+    why: explained ?? finding,
+    directory,
+    task: JSON.stringify([cell, seeds ?? seed]),
+    isAuxiliary: purpose !== 'search',
+    excused,
+  };
+}

@@ -1,0 +1,188 @@
+import path from 'node:path';
+import { errorMessage, plural } from '../../lib/text.ts';
+import { type Combination, selectShard } from './combinations.ts';
+import { NightlyLog, type NightlyMark } from './log.ts';
+import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
+import { lockFolder } from '../run/lock.ts';
+import { interruptionReasons, type FailureReason } from '../outcome/outcome.ts';
+import { appendToJobSummary } from '../run/save.ts';
+import { onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
+import { infrastructureReason, addReasons } from './outcome.ts';
+import { type NightlyResult, type Shard, summarizeNightlyRun } from './result.ts';
+import { removeOldResults } from './remove-old.ts';
+import { childRunner, type RunJob } from './run-job.ts';
+import { printProgress, type SavedNightlyRun, saveNightlyReports } from './save.ts';
+import type { ResolvedSuite } from './suite.ts';
+import { ARGV_FROM_ENV } from '../run/manifest.ts';
+import { gongRevision } from '../run/revision.ts';
+import { takeWebhook } from './digest.ts';
+import { readVersions } from './versions.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
+
+/** The same command resumes an unfinished nightly run within this time. */
+const RESUME_WINDOW_MS = 24 * 3600 * 1000;
+
+export interface SuiteRunOptions {
+  /** The suite, with the combinations of all shards. */
+  readonly suite: ResolvedSuite;
+  readonly shard: Shard;
+  readonly resultsDir: string;
+  readonly seed: string | undefined;
+  /** The retention time from `--keep`; Infinity deletes nothing. */
+  readonly retentionMs: number;
+}
+
+export interface NightlyOptions extends SuiteRunOptions {
+  readonly versionOf: (cell: Combination) => string;
+  readonly buildOf?: SchedulerOptions['buildOf'];
+  readonly runJob: RunJob;
+  readonly signals: Pick<Signals, 'signal' | 'exit'>;
+  readonly report: (text: string) => void;
+}
+
+/** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
+export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNightlyRun> {
+  const { suite, resultsDir } = options;
+  const revision = (await gongRevision()) ?? 'unknown';
+  process.env[ARGV_FROM_ENV] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
+  const versions = await readVersions(suite.combinations, revision);
+  using signals = onSignals('healing faults and saving the current run, then stopping the suite');
+  const sendDigest = takeWebhook(printProgress);
+  const runJob = childRunner({ resultsDir, suite: suite.name });
+  const saved = await startOrResumeNightly({
+    ...options,
+    ...versions,
+    runJob,
+    signals,
+    report: printProgress,
+  });
+  if (signals.exit === undefined) await sendDigest(saved.result);
+  return saved;
+}
+
+/**
+ * Starts or resumes a nightly run, continues until its budget is spent, and saves its reports.
+ *
+ * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
+ */
+export async function startOrResumeNightly(options: NightlyOptions): Promise<SavedNightlyRun> {
+  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signals, report } = options;
+  const nights = path.join(resultsDir, 'nights');
+  const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
+  await makeDirectory(lock);
+  await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
+  const log = new NightlyLog(path.join(nights, 'log.jsonl'));
+  const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
+  const resumed = findUnfinished(log, which);
+  const mark = resumed ?? addBeginMark(log, which);
+  const folder = path.join(nights, mark.night);
+  await makeDirectory(folder);
+  const combinations = selectShard(suite.combinations, shard);
+  const date = mark.at.slice(0, 10).replaceAll('-', '');
+  const night = new NightlyScheduler({
+    name: mark.night,
+    folder,
+    combinations,
+    versionOf,
+    buildOf,
+    seeds: `${date}-${shard.index}`,
+    simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
+    budgetS: suite.budgetNs / 1e9,
+    log,
+    runJob,
+    signal: signals.signal,
+    report,
+  });
+  if (resumed !== undefined)
+    report(`resuming ${mark.night} after ${plural(night.runs.length, 'run')}\n`);
+  if (night.superseded.size > 0) {
+    report('a target or its settings changed, so its earlier passed runs no longer count\n');
+  }
+  await night.run();
+  const repeats = await night.listRepeats();
+  const { ended } = night;
+  const { exit: signalExit } = signals;
+  const result = summarizeNightlyRun(log, {
+    mark,
+    shard,
+    cells: combinations.map(({ id }) => id),
+    combinations: suite.combinations.map(({ id }) => id),
+    leftOut: suite.skipped,
+    problems: [
+      ...(ended === undefined
+        ? []
+        : [infrastructureReason(`the nightly run stopped early: ${ended}`)]),
+      ...interruptionReasons(signalExit),
+    ],
+    repeats,
+    superseded: night.superseded,
+  });
+  // An interrupted nightly run gets no end mark, so that it can be resumed.
+  const end = signalExit === undefined ? mark : undefined;
+  return { folder, result: await finish(result, { ...options, folder, log, end }) };
+}
+
+/** Deletes old results and saves the reports. An error becomes a reason in the result. */
+async function finish(
+  result: NightlyResult,
+  options: NightlyOptions & {
+    readonly folder: string;
+    readonly log: NightlyLog;
+    readonly end: NightlyMark | undefined;
+  },
+): Promise<NightlyResult> {
+  const { folder, log, end, resultsDir, retentionMs, report } = options;
+  const { suite, exit } = result;
+  try {
+    if (retentionMs < Infinity) {
+      await removeOldResults(log, {
+        resultsDir,
+        suite,
+        before: new Date(Date.now() - retentionMs),
+      });
+    }
+    await saveNightlyReports(folder, result, log);
+    await appendToJobSummary(path.join(folder, 'summary.md'));
+    if (end !== undefined) log.add({ ...end, type: 'end', at: new Date().toISOString(), exit });
+    return result;
+  } catch (error) {
+    report(failureMessage(error));
+    const cause = errorMessage(error);
+    const text = `the results could not be saved: ${cause}`;
+    const reason: FailureReason = { exit: exitCodeOf(error), subject: null, text };
+    const failed = addReasons(result, [reason]);
+    // Files that were already written must not report a pass. On a full disk, the output is all that remains.
+    await saveNightlyReports(folder, failed, log).catch(() => undefined);
+    return failed;
+  }
+}
+
+type NightlyKey = Pick<NightlyMark, 'suite' | 'shard'>;
+
+function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyMark {
+  const suffix = shard === '1/1' ? suite : `${suite}-${shard.replace('/', '-of-')}`;
+  const nameAt = (ms: number): string =>
+    `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
+  const taken = new Set(log.marks.map(({ night, shardNight }) => shardNight ?? night));
+  const now = new Date();
+  // Two nightly runs that start within one second must not share a directory.
+  let ms = now.getTime();
+  while (taken.has(nameAt(ms))) ms += 1000;
+  const mark: NightlyMark = {
+    type: 'begin',
+    night: nameAt(ms),
+    suite,
+    shard,
+    at: now.toISOString(),
+  };
+  log.add(mark);
+  return mark;
+}
+
+/** Returns the begin mark of a recent nightly run that was killed or interrupted. */
+function findUnfinished({ marks }: NightlyLog, which: NightlyKey): NightlyMark | undefined {
+  const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
+  const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUME_WINDOW_MS;
+  return last?.type === 'begin' && isRecent ? last : undefined;
+}

@@ -1,0 +1,37 @@
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { NightlyLog } from './log.ts';
+import { sampleRun } from '../../report/testing/sample-run.ts';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { NightlyScheduler } from './scheduler.ts';
+
+test('attempts to reproduce a finding leave time for the combinations that have not run', async () => {
+  using project = new ScratchProject();
+  using failed = await sampleRun({ isStale: true });
+  const found = { exit: 1, finding: 'stale', directory: failed.paths.root };
+  const night = new NightlyScheduler({
+    name: 'n',
+    folder: project.root,
+    combinations: ['a', 'b', 'c'].map((id) => ({
+      id,
+      target: 'store',
+      options: { duration: '2s' },
+    })),
+    versionOf: () => 'v',
+    seeds: '1',
+    simulatedSeeds: '1',
+    budgetS: 50,
+    log: new NightlyLog(path.join(project.root, 'log.jsonl')),
+    runJob: async ({ cell }) => ({ facts: cell.id === 'a' ? found : { exit: 0 }, seconds: 10 }),
+    signal: new AbortController().signal,
+    report: () => {},
+  });
+  await night.run();
+  expect(night.runs.map(({ cell, purpose }) => `${purpose} ${cell}`)).toEqual([
+    'search a',
+    'repeat a',
+    'repeat a',
+    'search b',
+    'search c',
+  ]);
+});

@@ -1,0 +1,308 @@
+import { UserError } from '../../lib/user-error.ts';
+import { type Combination, optionsToArgs } from './combinations.ts';
+import { chooseRun } from './choose.ts';
+import { isSelfTestDue } from './detection-rate.ts';
+import { groupFindings } from './findings.ts';
+import type { NightlyLog, LoggedRun } from './log.ts';
+import { shellQuote } from '../../report/index.ts';
+import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
+import { chooseSelfTest } from './self-test-runs.ts';
+import { FindingReproducer } from './finding-repeats.ts';
+import { hasTested } from './has-tested.ts';
+import { isStoreCrash, evaluateSelfTests } from './self-test-results.ts';
+import type { NightlyContext, NightlyFinding } from './result.ts';
+import { CANNOT_WRITE, type Job, type RunJob } from './run-job.ts';
+import { prunePassedRun } from './prune-passed.ts';
+import { nextSeeds, simulationArgs } from './simulated-runs.ts';
+import { estimateRunS } from './suite.ts';
+
+/** The maximum share of the budget for reproducing findings. */
+const REPEATS_SHARE = 0.6;
+/** The maximum share of the budget for minimizing the faults of a reproduced finding. */
+const FEWER_FAULTS_SHARE = 0.3;
+/** A nightly run that has detected no planted bug tries this many, even beyond its budget. */
+const SELF_TEST_MISSES_MAX = 3;
+/** The exit codes of a run that a signal ended before the run had a result. */
+const INTERRUPTED_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
+  EXIT.interrupted,
+  EXIT.terminated,
+  EXIT.infrastructure,
+]);
+
+export interface SchedulerOptions {
+  /** The directory name of the nightly run. */
+  readonly name: string;
+  readonly folder: string;
+  readonly combinations: readonly Combination[];
+  readonly versionOf: (cell: Combination) => string;
+  /** The digest of the target of a combination; undefined for a simulated one. */
+  readonly buildOf?: ((cell: Combination) => string | undefined) | undefined;
+  /** The prefix of new seeds: the date and the shard. */
+  readonly seeds: string;
+  /** The base of the simulated seeds, which is the same for all shards. */
+  readonly simulatedSeeds: string;
+  readonly budgetS: number;
+  readonly log: NightlyLog;
+  readonly runJob: RunJob;
+  readonly signal: AbortSignal;
+  readonly report: (text: string) => void;
+}
+
+/** Schedules runs until the budget is spent. It reads past runs from the log, so it can resume. */
+export class NightlyScheduler {
+  /** The passed runs and self-tests whose target or settings changed before a resume. */
+  readonly superseded: ReadonlySet<LoggedRun>;
+  /** Failures from before a target changed. They count, but not against the budget. */
+  readonly #carriedOver: ReadonlySet<LoggedRun>;
+  readonly #options: SchedulerOptions;
+  readonly #repeats: FindingReproducer;
+  /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
+  readonly #abandoned = new Set<string>();
+  /** The reason for stopping early. */
+  #ended: string | undefined;
+
+  constructor(options: SchedulerOptions) {
+    this.#options = options;
+    const { combinations, folder, log, name, versionOf } = options;
+    const versions = new Map(combinations.map((cell) => [cell.id, versionOf(cell)]));
+    const old = log.runs.filter(
+      (run) => run.night === name && run.version !== versions.get(run.cell),
+    );
+    this.superseded = new Set(old.filter((run) => !isFailure(run)));
+    this.#carriedOver = new Set(old.filter(isFailure));
+    this.#repeats = new FindingReproducer({ combinations, folder, runs: () => this.runs });
+  }
+
+  get ended(): string | undefined {
+    return this.#ended;
+  }
+
+  get runs(): readonly LoggedRun[] {
+    const { log, name } = this.#options;
+    return log.runs.filter((run) => run.night === name && !this.superseded.has(run));
+  }
+
+  async run(): Promise<void> {
+    const { signal, budgetS } = this.#options;
+    try {
+      while (!signal.aborted && this.#ended === undefined) {
+        const confirmation = this.#confirmCrash() ?? this.#confirmBlindness();
+        const job = confirmation ?? (await this.#next());
+        if (job === undefined) return;
+        if (job !== confirmation && this.#spentS() + this.#expectedS(job) > budgetS) return;
+        await this.#runWithRetry(job);
+      }
+    } catch (error) {
+      if (!(error instanceof UserError) || error.code !== CANNOT_WRITE) throw error;
+      this.#ended = error.message;
+    }
+  }
+
+  /** Returns the best known command to reproduce each finding whose run directory still exists. */
+  async listRepeats(): Promise<NightlyContext['repeats']> {
+    const repeats = new Map<string, NightlyFinding['again']>();
+    for (const { name, runs } of groupFindings(this.runs)) {
+      if (runs.some(({ seeds }) => seeds !== undefined)) continue;
+      const repeat = await this.#repeats.best(name).catch((error: unknown) => {
+        // The schedule cannot be written. The finding is reported without a command.
+        if (error instanceof UserError) return undefined;
+        throw error;
+      });
+      if (repeat === undefined) continue;
+      const command = ['npx gong run', ...repeat.args.map(shellQuote)].join(' ');
+      repeats.set(name, { command, how: repeat.name, ...repeat.tried });
+    }
+    return repeats;
+  }
+
+  #spentS(): number {
+    return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
+  }
+
+  /** Estimates a job's duration from the longest similar run or its configured duration. */
+  #expectedS({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
+    const isSimulated = cell.simulated !== undefined;
+    const known = this.runs
+      .filter((run) => run.purpose === purpose && (run.seeds !== undefined) === isSimulated)
+      .map(({ seconds }) => seconds);
+    return Math.max(purpose === 'search' ? estimateRunS(cell) : 0, ...known);
+  }
+
+  async #next(): Promise<Job | undefined> {
+    const { log, name, simulatedSeeds, versionOf } = this.#options;
+    const combinations = this.#activeCells();
+    if (combinations.length === 0) return undefined;
+    const urgent = this.#pendingRetry(combinations) ?? (await this.#nextRepeat(combinations));
+    if (urgent !== undefined) return urgent;
+    const current = this.runs;
+    const count = (purpose: LoggedRun['purpose']): number =>
+      current.filter((run) => run.purpose === purpose).length;
+    const fresh = this.#freshSeed();
+    const isDue = isSelfTestDue(count('search'), count('control'));
+    const control = isDue ? this.#nextControl(combinations) : undefined;
+    if (control !== undefined) return control;
+    const open = combinations.filter(
+      (cell) =>
+        cell.simulated === undefined || nextSeeds(cell, simulatedSeeds, current) !== undefined,
+    );
+    const chosen = chooseRun(open, log.runs, { night: name, versionOf, fresh });
+    if (chosen === undefined) return undefined;
+    const { cell, seed, why } = chosen;
+    const range = cell.simulated && nextSeeds(cell, simulatedSeeds, current);
+    return searchJob(cell, seed === fresh ? (range ?? seed) : seed, why);
+  }
+
+  #activeCells(): readonly Combination[] {
+    return this.#options.combinations.filter(({ target }) => !this.#abandoned.has(target));
+  }
+
+  #freshSeed(): string {
+    return `${this.#options.seeds}-${this.runs.length + this.superseded.size + 1}`;
+  }
+
+  /** A crash in a self-test counts only if an ordinary run with the same seed crashes too. */
+  #confirmCrash(): Job | undefined {
+    const last = this.runs.at(-1);
+    if (last === undefined || !isStoreCrash(last)) return undefined;
+    const cell = this.#activeCells().find(({ id }) => id === last.cell);
+    return (
+      cell && searchJob(cell, last.seed, 'the store crashed in a self-test run with this seed')
+    );
+  }
+
+  /** A suite can miss one planted bug by chance, so more are tried before it fails. */
+  #confirmBlindness(): Job | undefined {
+    const real = this.runs.filter(({ seeds }) => seeds === undefined);
+    const { blind } = evaluateSelfTests(real, []);
+    const attempts = real.filter(({ purpose }) => purpose === 'control').length;
+    const isInDoubt = blind !== null && attempts < SELF_TEST_MISSES_MAX;
+    const isNext = isInDoubt && this.runs.at(-1)?.seeds === undefined;
+    return isNext ? this.#nextControl(this.#activeCells()) : undefined;
+  }
+
+  /** An interruption may have come between an infrastructure error and its retry. */
+  #pendingRetry(combinations: readonly Combination[]): Job | undefined {
+    const last = this.runs.at(-1);
+    if (last?.purpose !== 'search' || last.abandoned !== undefined) return undefined;
+    const cell = combinations.find(({ id }) => id === last.cell);
+    if (cell === undefined || exitOfProcess(last.exit) !== EXIT.infrastructure) return undefined;
+    return searchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
+  }
+
+  /** Plants a bug in a combination that has already run in this nightly run. */
+  #nextControl(combinations: readonly Combination[]): Job | undefined {
+    const seed = this.#freshSeed();
+    const { log, name } = this.#options;
+    const searches = this.runs.filter(({ purpose }) => purpose === 'search');
+    const byCell = Map.groupBy(searches, ({ cell }) => cell);
+    const has = ({ id }: Combination, isSuch: (run: LoggedRun) => boolean): boolean =>
+      byCell.get(id)?.some(isSuch) === true;
+    // A target with a finding would fail with any bug.
+    const failing = combinations.filter((cell) =>
+      has(cell, ({ finding }) => finding !== undefined),
+    );
+    const wasSimulated = searches.at(-1)?.seeds !== undefined;
+    const candidates = combinations.filter(
+      (cell) =>
+        (cell.simulated !== undefined) === wasSimulated &&
+        has(cell, ({ exit }) => hasTested(exit)) &&
+        !failing.some(({ target }) => target === cell.target),
+    );
+    const control = chooseSelfTest(candidates, log.runs, { night: name, seed });
+    if (control === undefined) return undefined;
+    const { cell, args, ...marks } = control;
+    const why = `self-test with the planted bug ${marks.plantedBug}`;
+    return { cell, seed, purpose: 'control', args, why, marks };
+  }
+
+  async #nextRepeat(combinations: readonly Combination[]): Promise<Job | undefined> {
+    const spentS = this.runs
+      .filter(({ purpose }) => purpose === 'repeat')
+      .reduce((sum, { seconds }) => sum + seconds, 0);
+    const { budgetS } = this.#options;
+    if (spentS > REPEATS_SHARE * budgetS || this.#isLastChanceToCover(combinations))
+      return undefined;
+    for (const { name: finding, runs } of groupFindings(this.runs)) {
+      const cell = combinations.find(({ id }) => id === runs[0]?.cell);
+      // Simulated findings are deterministic and need no attempts.
+      if (cell === undefined || cell.simulated !== undefined) continue;
+      const next = await this.#repeats.next(finding);
+      if (next === undefined) continue;
+      const { name: attempt, args, isKnown } = next;
+      if (isKnown && spentS > FEWER_FAULTS_SHARE * budgetS) continue;
+      const why = `trying to reproduce the finding ${attempt}`;
+      const seed = runs[0]?.seed ?? '';
+      return { cell, seed, purpose: 'repeat', args, why, marks: { finding, attempt } };
+    }
+    return undefined;
+  }
+
+  /** Returns true if the remaining combinations fit the budget now, but not after one more run. */
+  #isLastChanceToCover(combinations: readonly Combination[]): boolean {
+    const ran = new Set(this.runs.map(({ cell }) => cell));
+    const waiting = combinations.filter(({ id }) => !ran.has(id));
+    const times = waiting.map((cell) => this.#expectedS({ cell, purpose: 'search' }));
+    const spareS = this.#options.budgetS - this.#spentS() - times.reduce((sum, s) => sum + s, 0);
+    return spareS >= 0 && spareS < Math.max(0, ...times);
+  }
+
+  /** Runs a job, and retries it once if it could not test the store. */
+  async #runWithRetry(job: Job): Promise<void> {
+    const { report, signal } = this.#options;
+    report(`${job.cell.id}   ${job.why}\n`);
+    const first = await this.#attempt(job, { isLast: false });
+    if (first === undefined || hasTested(first.exit)) return;
+    if (this.#ended !== undefined || signal.aborted) return;
+    report('  the run did not test the store: retrying\n');
+    const second = await this.#attempt(job, { isLast: true });
+    if (second?.abandoned === undefined) return;
+    this.#abandoned.add(second.abandoned);
+    report(`  abandoning ${second.abandoned}: ${second.sentence ?? 'the run reported no error'}\n`);
+  }
+
+  /** @returns the log entry; undefined if a signal ended the run before it had a result */
+  async #attempt(
+    job: Job,
+    { isLast }: { readonly isLast: boolean },
+  ): Promise<LoggedRun | undefined> {
+    const { cell, seed, purpose, marks } = job;
+    const { log, name, versionOf, buildOf, report, runJob, signal } = this.#options;
+    const { facts, seconds, writeError } = await runJob(job, signal);
+    const { exit, finding, excused, directory } = facts;
+    // An interrupted run that has found a violation or a crash still counts.
+    if (signal.aborted && INTERRUPTED_EXIT_CODES.has(exitOfProcess(exit))) return undefined;
+    const digest = buildOf?.(cell);
+    const run: LoggedRun = {
+      type: 'run',
+      night: name,
+      cell: cell.id,
+      seed,
+      purpose,
+      at: new Date().toISOString(),
+      seconds: Math.round(seconds * 10) / 10,
+      version: versionOf(cell),
+      ...(digest !== undefined && { build: { target: cell.target, digest } }),
+      ...facts,
+      ...marks,
+      ...(isLast && !hasTested(exit) && { abandoned: cell.target }),
+    };
+    log.add(run);
+    const found = finding === undefined ? '' : `: ${finding}`;
+    report(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
+    this.#ended ??= writeError;
+    const isClean = exit === EXIT.pass && excused === undefined && cell.simulated === undefined;
+    if (isClean && directory !== undefined) await prunePassedRun(directory);
+    return run;
+  }
+}
+
+function isFailure(run: LoggedRun): boolean {
+  if (run.purpose !== 'control') return run.purpose === 'repeat' || run.exit !== EXIT.pass;
+  return run.abandoned !== undefined || isStoreCrash(run);
+}
+
+function searchJob(cell: Combination, seed: string, why: string): Job {
+  const args =
+    cell.simulated === undefined ? optionsToArgs(cell.options) : simulationArgs(cell, seed);
+  return { cell, seed, purpose: 'search', args, why };
+}

@@ -1,0 +1,152 @@
+import type { Workload } from '../../contracts/workload.ts';
+import { type Combination, type CombinationOptions, optionsToArgs } from './combinations.ts';
+import type { LoggedRun } from './log.ts';
+import { selfTestSeedRange } from './simulated.ts';
+import {
+  CLIENT_BUGS,
+  INVENTS_VALUES,
+  READ_FUNCTIONS,
+  WRITE_FUNCTIONS,
+} from '../../targets/client-bugs.ts';
+import type { RunConfig } from '../run/options.ts';
+
+/** A self-test run: one combination of the suite with a planted bug that the run must detect. */
+export interface SelfTest {
+  readonly cell: Combination;
+  readonly plantedBug: string;
+  readonly plantedIn: NonNullable<LoggedRun['plantedIn']>;
+  readonly args: readonly string[];
+}
+
+/** The properties of a combination that decide whether a bug can have an effect. */
+interface CombinationTraits {
+  readonly workload: Workload;
+  readonly nodes: number;
+  /** The entries of `--nemesis`. */
+  readonly faults: readonly string[];
+  /** True if reads must be linearizable and the leader may serve them. */
+  readonly confirmsReads: boolean;
+}
+
+const hasLocks = ({ workload }: CombinationTraits): boolean =>
+  workload.functions.includes('acquire');
+const killsAll = ({ faults }: CombinationTraits): boolean => faults.includes('kill:all');
+const isolatesLeader = ({ faults, nodes }: CombinationTraits): boolean =>
+  nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
+
+/** The bugs of the reference node that need no fault, and the combinations they affect. */
+const FAULT_FREE_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
+  'lock-granted-while-held': hasLocks,
+  'lock-released-by-others': hasLocks,
+  'token-starts-again': hasLocks,
+  'forwarded-twice': ({ workload, nodes }) =>
+    nodes > 1 && workload.functions.some((f) => f === 'incr' || f === 'enqueue'),
+};
+
+/** The bugs of the reference node that need a fault. Some runs miss them by chance. */
+const FAULT_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
+  'stale-leader-read': (traits) =>
+    isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
+  'commit-without-quorum': isolatesLeader,
+  'keep-conflicting-entries': isolatesLeader,
+  'sync-that-lies': killsAll,
+  'names-not-synced': killsAll,
+  'retry-applied-twice': ({ workload, faults }) =>
+    workload.inSessions === true && faults.some((word) => /^reset(:|$)/.test(word)),
+};
+
+/** Bugs that real runs rarely trigger but that the simulator finds within a few seeds. */
+const SIMULATED_BUGS = [
+  'acknowledge-before-fsync',
+  'commit-unproved-entries',
+  'vote-for-older-log',
+  'leader-counts-unsynced',
+  'truncate-on-old-append',
+  'vote-twice',
+];
+const SIMULATED_READ_BUGS = ['read-by-earlier-round', 'read-before-own-commit'];
+
+/** The bugs that a run can miss, because they need a well-timed fault or many seeds. */
+const ELUSIVE_BUGS: ReadonlySet<string> = new Set([
+  ...Object.keys(FAULT_BUGS),
+  'leader-counts-unsynced',
+  'truncate-on-old-append',
+]);
+
+/** Lists the planted bugs that can have an effect on a combination. */
+export function listPlantedBugs(options: CombinationOptions, config: RunConfig): readonly string[] {
+  const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
+  const ofClients = listClientBugs(config);
+  if (options['target'] !== 'raft' || isInContainers || endpoints !== undefined) return ofClients;
+  const traits: CombinationTraits = {
+    workload,
+    nodes,
+    faults: String(options['nemesis'])
+      .split(',')
+      .map((word) => word.trim()),
+    confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
+  };
+  const ofNodes = Object.entries({ ...FAULT_FREE_BUGS, ...FAULT_BUGS });
+  return [...ofClients, ...ofNodes.flatMap(([name, applies]) => (applies(traits) ? [name] : []))];
+}
+
+/** Lists the planted bugs that can have an effect on a simulated combination. */
+export function listSimulatedBugs(workload: Workload | undefined): readonly string[] {
+  const isReading = workload !== undefined && hasReads(workload);
+  return [...SIMULATED_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
+}
+
+function listClientBugs({ workload, model }: RunConfig): readonly string[] {
+  if (workload.functions.includes('txn')) return [INVENTS_VALUES.name];
+  // A workload's model for lagging reads accepts stale values, so it cannot detect stale reads.
+  const rejectsOldReads = hasReads(workload) && model === workload.model;
+  return [
+    ...(workload.functions.some((f) => WRITE_FUNCTIONS.has(f)) ? ['client-loses-writes'] : []),
+    ...(rejectsOldReads ? ['client-reads-old-values'] : []),
+  ];
+}
+
+function hasReads({ functions }: Workload): boolean {
+  return functions.some((f) => READ_FUNCTIONS.has(f));
+}
+
+/**
+ * Chooses the least recently tested pair of combination and planted bug.
+ *
+ * @param past - the runs of all nightly runs, in order
+ * @param now.seed - determines the seeds of a simulated run
+ * @returns undefined if no bug applies to any combination
+ */
+export function chooseSelfTest(
+  combinations: readonly Combination[],
+  past: readonly LoggedRun[],
+  { night, seed }: { readonly night: string; readonly seed: string },
+): SelfTest | undefined {
+  const controls = past.filter(({ purpose }) => purpose === 'control');
+  const lastOfPair = new Map(controls.map((run, i) => [`${run.cell} ${run.plantedBug}`, i]));
+  const lastOfBug = new Map(controls.map(({ plantedBug }, i) => [plantedBug, i]));
+  // Detecting no planted bug is a failure, so the first bug must not depend on luck.
+  const found = controls.filter((run) => run.night === night && run.exit === 1);
+  const hasFoundOne = ({ simulated }: Combination): boolean =>
+    found.some(({ seeds }) => (seeds === undefined) === (simulated === undefined));
+  const [next] = combinations
+    .flatMap((cell) => (cell.plantedBugs ?? []).map((plantedBug) => ({ cell, plantedBug })))
+    .map(({ cell, plantedBug }) => ({
+      cell,
+      plantedBug,
+      rank: ELUSIVE_BUGS.has(plantedBug) && !hasFoundOne(cell) ? 1 : 0,
+      pairAt: lastOfPair.get(`${cell.id} ${plantedBug}`) ?? -1,
+      bugAt: lastOfBug.get(plantedBug) ?? -1,
+    }))
+    .toSorted((a, b) => a.rank - b.rank || a.pairAt - b.pairAt || a.bugAt - b.bugAt);
+  if (next === undefined) return undefined;
+  const { cell, plantedBug } = next;
+  const isSimulated = cell.simulated !== undefined;
+  const seeds = isSimulated ? ['--seeds', selfTestSeedRange(seed), '--no-shrink'] : [];
+  return {
+    cell,
+    plantedBug,
+    plantedIn: isSimulated ? 'simulator' : CLIENT_BUGS.has(plantedBug) ? 'client' : 'node',
+    args: [...optionsToArgs(cell.options), ...seeds, '--defect', plantedBug],
+  };
+}

@@ -1,0 +1,149 @@
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import { createRunId } from '../../clusters/docker/labels.ts';
+import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts';
+import { withDamage } from '../../clusters/damage.ts';
+import { Hooks, withHooks } from '../../clusters/endpoints/hooks.ts';
+import { launchLocalCluster } from '../../clusters/local/launch.ts';
+import { withRestarts } from '../../clusters/restarts.ts';
+import { withAdminOperations } from '../../clusters/admin-operations.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import type { Capability, Cluster } from '../../contracts/cluster.ts';
+import { defined } from '../../lib/assert.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { requireCommand } from '../../targets/install/command.ts';
+import { recordImages } from '../../results/manifest.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import type { RunConfig } from './options.ts';
+import { recordPath } from './tested-program.ts';
+
+export interface StartClusterOptions {
+  readonly config: RunConfig;
+  readonly paths: RunPaths;
+  /** The data directory of local nodes; undefined for containers and `--endpoints`. */
+  readonly dataDir: string | undefined;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Prints a message about a slow step, such as an image build. */
+  readonly print: (text: string) => void;
+}
+
+/** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
+export async function startCluster(options: StartClusterOptions): Promise<Cluster> {
+  const { config, paths, clock, signal } = options;
+  const baseCluster = await launchCluster(options);
+  const { target, endpoints } = config;
+  const parts = { target, clock, signal };
+  const cluster =
+    endpoints === undefined
+      ? withRestarts(withAdminOperations(withDamage(baseCluster, parts), parts), parts)
+      : baseCluster;
+  if (config.scripts.length === 0) return cluster;
+  try {
+    mkdirSync(paths.logsDir, { recursive: true });
+    const hooks = await Hooks.open({
+      scripts: config.scripts,
+      cluster,
+      seed: config.seed,
+      limitNs: config.hookTimeoutNs,
+      logFile: path.join(paths.logsDir, 'hooks.log'),
+      clock,
+      signal,
+    });
+    return withHooks(cluster, hooks);
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/**
+ * Returns whether the nodes' data is worth the time and space to archive. It is not if the read
+ * mode allows violations, or if `--max-disk` leaves no room at the end of the run.
+ */
+function shouldArchiveData({ maxDiskBytes, promise }: RunConfig): boolean {
+  return maxDiskBytes === undefined && promise.consistency === 'linearizable';
+}
+
+async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
+  const { config, paths, dataDir, signal, print } = parts;
+  const { target, endpoints, nodes, spares, settings, seed, basePort } = config;
+  if (endpoints !== undefined) return endpointsCluster(endpoints);
+  if (config.isInContainers) {
+    // The Docker client is slow to load, and most runs do not need it.
+    const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
+    return launchDockerCluster({
+      container: defined(target.container, 'the container spec that readSystem required'),
+      nodes,
+      spares,
+      logDir: paths.logsDir,
+      archiveDir: shouldArchiveData(config) ? paths.archiveDir : undefined,
+      settings,
+      clusterId: createRunId(seed),
+      uses: requiredCapabilities(config),
+      basePort,
+      signal,
+      onImages: (images) => recordImages(paths.manifest, images),
+      reportProgress: (line) => print(`image ${line}\n`),
+    });
+  }
+  const directory = defined(dataDir, 'the data directory of a local cluster');
+  const { versions } = config;
+  for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
+    await target.versions?.prepare?.(version, { signal, onProgress: (line) => print(`${line}\n`) });
+  }
+  const executables = new Set<string>();
+  await using started = new AsyncDisposableStack();
+  const cluster = await launchLocalCluster({
+    target: {
+      launch(request) {
+        const spec = defined(
+          target.launch?.(request),
+          'the launch function that readSystem required',
+        );
+        executables.add(requireCommand(spec));
+        return spec;
+      },
+    },
+    nodes,
+    spares,
+    dataDir: directory,
+    logDir: paths.logsDir,
+    settings,
+    versions,
+    hasDirectLinks: config.hasDirectLinks,
+    clusterId: `gong-${seed}-${process.pid}`,
+    basePort,
+    removeOnExit: [directory],
+    signal,
+  });
+  started.use(cluster);
+  // A built-in target may be launched by a wrapper, and its program is already recorded.
+  const [executable] = config.isTargetFile && executables.size === 1 ? executables : [];
+  if (executable !== undefined) await recordPath(paths.manifest, executable);
+  started.move();
+  return cluster;
+}
+
+/** Returns the cluster capabilities that the planned faults require. */
+function requiredCapabilities({ plan }: RunConfig): ReadonlySet<Capability> {
+  return new Set(
+    plan.flatMap(({ kind }) => {
+      const nemesis = nemeses.get(kind);
+      return nemesis === undefined ? [] : [nemesis.requires];
+    }),
+  );
+}
+
+/** Returns the error for `--endpoints` nodes that stopped responding and did not recover. */
+export function nodesUnreachableError(silentNodes: readonly string[]): UserError {
+  const who = silentNodes.length === 0 ? 'the cluster' : silentNodes.join(', ');
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E155',
+    what: `${who} no longer responded at the end of the run`,
+    why: 'Gong does not manage these nodes, and it healed every fault that it injected',
+    fix: 'check why the nodes went down; the history recorded until then was still checked',
+  });
+}

@@ -1,0 +1,76 @@
+import type { Json } from '../../../checker/index.ts';
+import type { AdminRequest, AdminFault } from '../../contracts/cluster.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import type { JoinedNode, MembersEvidence } from '../../contracts/fault-record.ts';
+import type { ClusterObservations } from '../observer.ts';
+
+/** The evidence of a fault that changes the cluster's membership or leader. */
+export interface AdminEvidence {
+  readonly requests: readonly AdminRequest[];
+  readonly members?: MembersEvidence;
+}
+
+/** Returns the admin requests that a fault has sent, or undefined if it sends none. */
+export function readAdminRequests(injected: AsyncDisposable): readonly AdminRequest[] | undefined {
+  return 'requests' in injected ? (injected as AdminFault).requests : undefined;
+}
+
+/** Watches whether the cluster makes the membership or leader change that a fault requested. */
+export class AdminWatch {
+  readonly #observer: ClusterObservations;
+  readonly #requests: readonly AdminRequest[];
+  readonly #before: readonly NodeId[];
+  /** The highest known commit index when the change completed; null if no node reported one. */
+  #committed: number | null = null;
+
+  /** @param requests - the requests of the injection; the heal may add more */
+  constructor(
+    observer: ClusterObservations,
+    requests: readonly AdminRequest[],
+    before: readonly NodeId[],
+  ) {
+    this.#observer = observer;
+    this.#requests = requests;
+    this.#before = before;
+  }
+
+  /** Records the commit index. Must be called when the injection's last request has completed. */
+  async markActive(): Promise<void> {
+    await this.#observer.refresh();
+    const { nodes } = this.#observer.view();
+    const known = nodes.flatMap((node) => this.#observer.status(node)?.commitIndex ?? []);
+    this.#committed = known.length === 0 ? null : Math.max(...known);
+  }
+
+  /** Returns the evidence so far. Must be called before the heal. */
+  evidence(): AdminEvidence {
+    const requests = [...this.#requests];
+    const changes = requests.flatMap((request) => readRequestedVoters(request.asked) ?? []);
+    const requested = changes.at(-1);
+    if (requested === undefined) return { requests };
+    const { members } = this.#observer;
+    const steps = [this.#before, ...changes];
+    const joined = requested.filter((node) => steps.some((step) => !step.includes(node)));
+    return {
+      requests,
+      members: {
+        before: this.#before,
+        asked: requested,
+        after: members === undefined || members.outgoing.length > 0 ? null : members.voters,
+        joined: joined.map((node) => this.#describeJoinedNode(node)),
+        committed: this.#committed,
+      },
+    };
+  }
+
+  #describeJoinedNode(name: string): JoinedNode {
+    const node = this.#observer.view().nodes.find((one) => one === name);
+    const status = node === undefined ? undefined : this.#observer.status(node);
+    return { node: name, lastApplied: status?.lastApplied ?? null };
+  }
+}
+
+/** Returns the requested voters in a one-element list, or undefined for any other request. */
+function readRequestedVoters(payload: Json): readonly [readonly string[]] | undefined {
+  return Array.isArray(payload) ? [payload.map(String)] : undefined;
+}

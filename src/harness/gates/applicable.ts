@@ -1,0 +1,58 @@
+import type { GateFailure } from '../../results/cluster-log.ts';
+import { listRequiredEvidence } from './faults.ts';
+import type { GateInput } from './gates.ts';
+
+const PHASES = ['steady', 'fault', 'recovery'] as const;
+
+/**
+ * Returns the names of the gates that passed, for CI reports. The gate of an operation type also
+ * fails if that operation was too rare in a single phase of the run.
+ */
+export function listPassedGates(
+  input: GateInput,
+  failures: readonly GateFailure[],
+): readonly string[] {
+  const failed = new Set(failures.map(({ gate }) => gate));
+  return listApplicableGates(input)
+    .filter(({ names }) => !names.some((name) => failed.has(name)))
+    .map(({ gate }) => gate);
+}
+
+/** A sanity gate, and the names under which it can fail. */
+interface ApplicableGate {
+  readonly gate: string;
+  readonly names: readonly string[];
+}
+
+/** Returns all gates that apply to a run with this input. */
+export function listApplicableGates(input: GateInput): readonly ApplicableGate[] {
+  const { functions, unappliedCount = () => 0, contention, finalAnswers = [], faults } = input;
+  const gates: ApplicableGate[] = [];
+  const add = (gate: string, alias: readonly string[] = []): void => {
+    gates.push({ gate, names: [gate, ...alias] });
+  };
+  for (const f of functions) {
+    add(
+      `enough-${f}`,
+      PHASES.map((phase) => `enough-${f}-${phase}`),
+    );
+  }
+  // This gate would check nothing for an operation type that was always applied.
+  for (const f of functions) if (unappliedCount(f) > 0) add(`applied-${f}`);
+  if (contention !== undefined) add('overlap');
+  if (contention?.readsOfOthers !== undefined) add('reads-of-others');
+  if (input.transactions !== undefined) {
+    add('transactions-overlap');
+    add('transactions-see-others');
+  }
+  for (const record of faults) {
+    const name = `fault-${record.fault + 1}`;
+    // A skipped fault passes no gate. It fails one if no other fault of its kind was injected.
+    if (record.outcome === 'skipped') continue;
+    add(`${name}-injected`);
+    if (record.outcome !== 'injected') continue;
+    for (const one of listRequiredEvidence(record, input.evidence)) add(`${name}-${one.name}`);
+  }
+  if (finalAnswers.length > 0) add('final-reads');
+  return gates;
+}

@@ -1,0 +1,120 @@
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** The clock tick rate of Linux on every architecture that Node supports (`getconf CLK_TCK`). */
+const TICKS_PER_SECOND = 100;
+const KIBIBYTE = 1024;
+
+/** The resource usage of all processes of a server so far. */
+export interface ProcessUsage {
+  /** The total CPU time, including exited children. */
+  readonly cpuSeconds: number;
+  /** The CPU time per thread. One saturated thread can limit a server that has idle cores. */
+  readonly threadSeconds: ReadonlyMap<string, number>;
+  /** Resident memory. Shared memory and mapped files count once, not once for each process. */
+  readonly memoryBytes: number;
+}
+
+/** Returns the fields of proc_pid_stat(5), starting with the third (the state). */
+function readStatFields(file: string): readonly string[] {
+  const text = readFileSync(file, 'utf8');
+  // The second field is the command in parentheses, and may itself hold spaces and parentheses.
+  return text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
+function ownCpuSeconds(stat: readonly string[]): number {
+  return (Number(stat[11]) + Number(stat[12])) / TICKS_PER_SECOND;
+}
+
+function childCpuSeconds(stat: readonly string[]): number {
+  return (Number(stat[13]) + Number(stat[14])) / TICKS_PER_SECOND;
+}
+
+/**
+ * Returns the user and system CPU time of a process in seconds, with 10 ms resolution. Linux only.
+ */
+export function readCpuSeconds(pid: number): number {
+  return ownCpuSeconds(readStatFields(`/proc/${pid}/stat`));
+}
+
+/** Returns the CPU time of a process's exited descendants, in seconds. */
+export function readChildCpuSeconds(pid: number): number {
+  return childCpuSeconds(readStatFields(`/proc/${pid}/stat`));
+}
+
+/** The CPU time of all processes of the machine, including steal time. Linux only. */
+export function cpuSecondsOfMachine(): number {
+  const [user, nice, system, , , irq, softirq, steal] = readMachineTicks();
+  const ticks = [user, nice, system, irq, softirq, steal];
+  return ticks.reduce<number>((sum, value) => sum + (value ?? 0), 0) / TICKS_PER_SECOND;
+}
+
+/** The time during which the hypervisor withheld a CPU that had work to do. Linux only. */
+export function stealSecondsOfMachine(): number {
+  return (readMachineTicks()[7] ?? 0) / TICKS_PER_SECOND;
+}
+
+function readMachineTicks(): readonly number[] {
+  return readFileSync('/proc/stat', 'utf8').slice(0, 400).split(/\s+/).slice(1).map(Number);
+}
+
+/** Returns the ids of all processes, or none if `/proc` is unavailable. */
+export function listProcesses(): readonly number[] {
+  try {
+    return readdirSync('/proc').map(Number).filter(Number.isInteger);
+  } catch {
+    return [];
+  }
+}
+
+export interface Lineage {
+  readonly parent: number;
+  readonly group: number;
+}
+
+/** Returns the parent and process group of a process, or undefined if it has exited. */
+export function readLineage(pid: number): Lineage | undefined {
+  try {
+    const [, parent, group] = readStatFields(`/proc/${pid}/stat`);
+    return { parent: Number(parent), group: Number(group) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Sums the usage of the processes. Undefined if `/proc` is unavailable or all have exited. */
+export function readUsage(pids: readonly number[]): ProcessUsage | undefined {
+  let cpuSeconds = 0;
+  let privateBytes = 0;
+  let sharedBytes = 0;
+  const threadSeconds = new Map<string, number>();
+  for (const pid of pids) {
+    try {
+      const stat = readStatFields(`/proc/${pid}/stat`);
+      cpuSeconds += ownCpuSeconds(stat) + childCpuSeconds(stat);
+      const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+      const resident = parseStatusBytes(status, /^VmRSS:\s+(\d+) kB/m) ?? 0;
+      const anonymous = parseStatusBytes(status, /^RssAnon:\s+(\d+) kB/m) ?? resident;
+      privateBytes += anonymous;
+      sharedBytes = Math.max(sharedBytes, resident - anonymous);
+      // This runs under load, and a server may have hundreds of processes with one thread each.
+      if (stat[17] === '1') threadSeconds.set(String(pid), ownCpuSeconds(stat));
+      else {
+        for (const thread of readdirSync(`/proc/${pid}/task`)) {
+          threadSeconds.set(
+            thread,
+            ownCpuSeconds(readStatFields(`/proc/${pid}/task/${thread}/stat`)),
+          );
+        }
+      }
+    } catch {
+      // The process or thread has exited in the meantime.
+    }
+  }
+  const memoryBytes = privateBytes + sharedBytes;
+  return memoryBytes === 0 ? undefined : { cpuSeconds, threadSeconds, memoryBytes };
+}
+
+function parseStatusBytes(status: string, field: RegExp): number | undefined {
+  const kibibytes = field.exec(status)?.[1];
+  return kibibytes === undefined ? undefined : Number(kibibytes) * KIBIBYTE;
+}

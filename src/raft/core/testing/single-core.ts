@@ -1,0 +1,81 @@
+import { assert } from '../../../lib/assert.ts';
+import { makeRandom } from '../../../lib/prng.ts';
+import { type Configuration, makeConfiguration } from '../configuration.ts';
+import type { CoreConfig } from '../core-config.ts';
+import { makeRaftCore, type RaftCore, type RestoredState } from '../core.ts';
+import { LOG_START } from '../log.ts';
+import { PAPER_RULES } from '../rules.ts';
+import { type Input, type Message, nodeId, type Ready, term } from '../types.ts';
+import { from, vote } from './messages.ts';
+import { ELECTION_NS, HEARTBEAT_NS } from './network.ts';
+
+/** The default configuration of a `SingleCore`. */
+export const CLUSTER: Configuration = makeConfiguration(['n1', 'n2', 'n3'].map(nodeId));
+
+/** A test fixture with a single core, `n1` of three, and a manual clock. */
+export class SingleCore {
+  readonly core: RaftCore;
+  nowNs = 0;
+  ready: Ready;
+
+  constructor(restored: Partial<RestoredState> = {}, config: Partial<CoreConfig> = {}) {
+    const entries = restored.entries ?? [];
+    this.core = makeRaftCore({
+      config: {
+        id: nodeId('n1'),
+        configuration: CLUSTER,
+        electionTimeout: ELECTION_NS,
+        heartbeatIntervalNs: HEARTBEAT_NS,
+        maxEntriesPerAppend: 4,
+        maxBytesPerAppend: 1024,
+        maxInflightAppends: 3,
+        catchUpTimeoutNs: 10 * ELECTION_NS.maxNs,
+        preVote: true,
+        checkQuorum: true,
+        leaseDriftPpm: 0,
+        ...config,
+      },
+      rules: PAPER_RULES,
+      random: makeRandom('lone'),
+      restored: {
+        hardState: { term: entries.at(-1)?.term ?? term(0), votedFor: undefined },
+        base: LOG_START,
+        entries,
+        ...restored,
+      },
+      nowNs: 0,
+    });
+    this.ready = this.core.step([], 0);
+  }
+
+  step(...inputs: readonly Input[]): Ready {
+    this.ready = this.core.step(inputs, this.nowNs);
+    return this.ready;
+  }
+
+  advance(ns: number): Ready {
+    this.nowNs += ns;
+    return this.step({ type: 'tick' });
+  }
+
+  /** Makes all writes durable. */
+  sync(): Ready {
+    return this.step({ type: 'synced', write: this.ready.write ?? Infinity });
+  }
+
+  /** Wins the next term with the vote of `n2` and syncs the no-op entry. */
+  winElection(): Ready {
+    this.advance(ELECTION_NS.maxNs);
+    this.step(from('n2', vote(this.ready.term + 1, true, true)));
+    this.step(from('n2', vote(this.ready.term, true)));
+    assert(this.ready.role === 'leader', 'two of three votes must elect the node');
+    return this.sync();
+  }
+
+  /** Returns the messages that the last step sent to the node. */
+  to(name: string): Message[] {
+    return this.ready.messages.flatMap((envelope) =>
+      envelope.to === nodeId(name) ? [envelope.message] : [],
+    );
+  }
+}

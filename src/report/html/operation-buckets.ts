@@ -1,0 +1,143 @@
+import type { Charts, Density, Points, Throughput } from '../browser/data.ts';
+import { OUTCOMES } from '../browser/data.ts';
+import type { HistoryEvent } from '../../../checker/index.ts';
+
+/** Above this number of operations, the page shows a density instead of individual points. */
+export const POINTS_MAX = 20_000;
+/** The maximum number of time intervals. Beyond it, adjacent intervals are merged. */
+const INTERVALS_MAX = 480;
+const FIRST_WIDTH_NS = 1_000_000;
+const ROWS_PER_DECADE = 10;
+/** The latency rows range from one microsecond to a thousand seconds. */
+const ROWS_MAX = 9 * ROWS_PER_DECADE;
+/** The maximum number of distinct functions. Further functions are grouped together. */
+const FUNCTIONS_MAX = 12;
+const OTHERS = '(others)';
+
+/** Counts operations by time, latency and kind, with bounded memory. */
+export class OperationBuckets {
+  readonly #functions: string[] = [];
+  readonly #points = {
+    timeUs: [] as number[],
+    latencyUs: [] as number[],
+    kind: [] as number[],
+    line: [] as number[],
+  };
+  /** The operation counts by packed bucket index. */
+  #cells = new Map<number, number>();
+  #widthNs = FIRST_WIDTH_NS;
+  #first: number | undefined;
+  #last = 0;
+  #total = 0;
+
+  add(invoke: HistoryEvent, completion: HistoryEvent): void {
+    const outcome = OUTCOMES.findIndex((one) => one === completion.type);
+    if (outcome < 0) return;
+    const kind = this.#functionOf(invoke.f) * OUTCOMES.length + outcome;
+    const latencyNs = Math.max(0, completion.time - (invoke.intended ?? invoke.time));
+    if (++this.#total <= POINTS_MAX) {
+      this.#points.timeUs.push(Math.round(completion.time / 1e3));
+      this.#points.latencyUs.push(Math.round(latencyNs / 1e3));
+      this.#points.kind.push(kind);
+      this.#points.line.push(invoke.index + 1);
+    }
+    let time = Math.floor(completion.time / this.#widthNs);
+    this.#first = Math.min(this.#first ?? time, time);
+    this.#last = Math.max(this.#last, time);
+    while (this.#last - this.#first >= INTERVALS_MAX) {
+      this.#widen();
+      time = Math.floor(completion.time / this.#widthNs);
+    }
+    const cell = packBucket(time, rowOf(latencyNs), kind);
+    this.#cells.set(cell, (this.#cells.get(cell) ?? 0) + 1);
+  }
+
+  get isEmpty(): boolean {
+    return this.#total === 0;
+  }
+
+  result(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
+    const hasPoints = this.#total <= POINTS_MAX;
+    return {
+      functions: this.#functions,
+      points: hasPoints ? (this.#points satisfies Points) : null,
+      density: hasPoints ? null : this.#density(),
+      throughput: this.#throughput(),
+    };
+  }
+
+  #functionOf(f: string): number {
+    const known = this.#functions.indexOf(f);
+    if (known >= 0) return known;
+    const isLast = this.#functions.length >= FUNCTIONS_MAX - 1;
+    if (this.#functions.length < FUNCTIONS_MAX) this.#functions.push(isLast ? OTHERS : f);
+    return this.#functions.length - 1;
+  }
+
+  #widen(): void {
+    this.#widthNs *= 2;
+    const cells = new Map<number, number>();
+    for (const [cell, count] of this.#cells) {
+      const { time, row, kind } = unpackBucket(cell);
+      const wider = packBucket(Math.floor(time / 2), row, kind);
+      cells.set(wider, (cells.get(wider) ?? 0) + count);
+    }
+    this.#cells = cells;
+    this.#first = Math.floor((this.#first ?? 0) / 2);
+    this.#last = Math.floor(this.#last / 2);
+  }
+
+  #density(): Density {
+    const cells = Array.from(this.#cells, ([cell, count]) => ({ ...unpackBucket(cell), count }));
+    return {
+      widthNs: this.#widthNs,
+      rowsPerDecade: ROWS_PER_DECADE,
+      time: cells.map(({ time }) => time),
+      row: cells.map(({ row }) => row),
+      kind: cells.map(({ kind }) => kind),
+      count: cells.map(({ count }) => count),
+    };
+  }
+
+  #throughput(): Throughput {
+    const first = this.#first ?? 0;
+    // Throughput uses wider intervals, which would otherwise hold too few operations.
+    const step = 4;
+    const start = Math.floor(first / step);
+    const length = Math.floor(this.#last / step) - start + 1;
+    const empty = (): number[] => Array.from({ length }, () => 0);
+    const counts = { ok: empty(), fail: empty(), info: empty() };
+    for (const [cell, count] of this.#cells) {
+      const { time, kind } = unpackBucket(cell);
+      const of = counts[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
+      const at = Math.floor(time / step) - start;
+      of[at] = (of[at] ?? 0) + count;
+    }
+    return { widthNs: this.#widthNs * step, first: start, counts };
+  }
+}
+
+const KINDS_MAX = FUNCTIONS_MAX * OUTCOMES.length;
+
+function rowOf(latencyNs: number): number {
+  const row = Math.floor(Math.log10(Math.max(1, latencyNs / 1e3)) * ROWS_PER_DECADE);
+  return Math.min(ROWS_MAX - 1, row);
+}
+
+/** Packs the coordinates of a bucket into one number. */
+function packBucket(time: number, row: number, kind: number): number {
+  return (time * ROWS_MAX + row) * KINDS_MAX + kind;
+}
+
+function unpackBucket(cell: number): {
+  readonly time: number;
+  readonly row: number;
+  readonly kind: number;
+} {
+  const position = Math.floor(cell / KINDS_MAX);
+  return {
+    time: Math.floor(position / ROWS_MAX),
+    row: position % ROWS_MAX,
+    kind: cell % KINDS_MAX,
+  };
+}

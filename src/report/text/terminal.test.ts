@@ -1,0 +1,36 @@
+import { stripVTControlCharacters } from 'node:util';
+import { expect, test } from 'vitest';
+import { formatForTerminal } from './terminal.ts';
+import { fakeOutput } from '../../dev/testing/fake-terminal.ts';
+
+const TEXT = [
+  'operations  3 ok, 0 fail',
+  'NOT LINEARIZABLE',
+  `  model cas-register ${'· another word '.repeat(12)}`.trimEnd(),
+  'PROVED NOTHING  enough-cas',
+  `  ${'x'.repeat(100)}`,
+  '',
+].join('\n');
+
+test('output to a pipe is neither wrapped nor coloured', () => {
+  expect(formatForTerminal(TEXT, fakeOutput())).toBe(TEXT);
+});
+
+test('terminal output is wrapped without losing words, and the verdict is coloured', () => {
+  const output = formatForTerminal(TEXT, fakeOutput({ columns: 80 }));
+  expect(output).toContain('\u001B[31mNOT LINEARIZABLE');
+  expect(output.split('\u001B[').length).toBeGreaterThan(3);
+  const plain = stripVTControlCharacters(output);
+  const lines = plain.split('\n');
+  expect(lines.filter((line) => line.length > 80)).toEqual([`  ${'x'.repeat(100)}`]);
+  expect(plain.split(/\s+/)).toEqual(TEXT.split(/\s+/));
+  // A continuation line is indented.
+  const from = lines.findIndex((line) => line.startsWith('  model'));
+  expect(lines[from + 1]).toMatch(/^ {4}\S/);
+});
+
+test('a terminal without colour support gets no escape sequences', () => {
+  expect(formatForTerminal(TEXT, fakeOutput({ columns: 80, colourDepth: 1 }))).not.toContain(
+    '\u001B',
+  );
+});

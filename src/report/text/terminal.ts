@@ -1,0 +1,75 @@
+import { styleText } from 'node:util';
+
+/** Standard output, or a test double for it. */
+export type OutputStream = NodeJS.WritableStream & {
+  readonly isTTY?: boolean;
+  readonly columns?: number;
+};
+
+/** The line patterns that are coloured, with their styles. */
+const LINE_STYLES: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
+  [/^LINEARIZABLE( BUT FOR .*)?$/, ['bold', 'green']],
+  [/^NOT LINEARIZABLE$/, ['bold', 'red']],
+  [/^ISOLATION KEPT\b/, ['bold', 'green']],
+  [/^ISOLATION BROKEN\b/, ['bold', 'red']],
+  [/^NODE CRASHED\b/, ['bold', 'red']],
+  [/^UNKNOWN\b/, ['bold', 'yellow']],
+  [/^NOTHING PROVED\b/, ['bold', 'yellow']],
+  [/^PROVED NOTHING\b/, ['bold', 'yellow']],
+  [/^KNOWN FAILURES\b/, 'yellow'],
+  [/^threshold {2}.*, BROKEN$/, 'red'],
+];
+
+/** Wraps and colours text for a terminal. Other streams get the text unchanged. */
+export function formatForTerminal(text: string, stream: OutputStream): string {
+  const isTerminal = stream.isTTY === true;
+  const lines = (isTerminal && !isUnicode() ? toAscii(text) : text).split('\n');
+  const broken = isTerminal ? lines.flatMap((line) => wrapLine(line, stream.columns ?? 80)) : lines;
+  return broken
+    .map((line) => {
+      for (const [pattern, style] of LINE_STYLES) {
+        if (pattern.test(line)) {
+          return line.replace(pattern, (found) => styleText(style, found, { stream }));
+        }
+      }
+      return line;
+    })
+    .join('\n');
+}
+
+/** ASCII replacements for the symbols that Gong prints, for terminals without Unicode. */
+const ASCII_REPLACEMENTS: readonly (readonly [string, string])[] = [
+  ['→', '->'],
+  ['·', '-'],
+  ['…', '...'],
+  ['≥', '>='],
+  ['µ', 'u'],
+];
+
+function toAscii(text: string): string {
+  return ASCII_REPLACEMENTS.reduce((all, [from, to]) => all.replaceAll(from, to), text);
+}
+
+/** Checks the locale, which is the first of these variables that is set (POSIX). */
+function isUnicode(): boolean {
+  const { LC_ALL, LC_CTYPE, LANG } = process.env;
+  const locale = [LC_ALL, LC_CTYPE, LANG].find((name) => name !== undefined && name !== '');
+  return locale === undefined || /utf-?8/i.test(locale);
+}
+
+/** Wraps a line at word boundaries. Continuation lines are indented by two more spaces. */
+function wrapLine(line: string, columns: number): readonly string[] {
+  if (line.length <= columns) return [line];
+  const indent = /^ */.exec(line)?.[0] ?? '';
+  const lines: string[] = [];
+  let current = indent;
+  for (const word of line.slice(indent.length).split(/(?<=\S) /)) {
+    const isStart = current.trim() === '';
+    const next = isStart ? `${current}${word}` : `${current} ${word}`;
+    if (!isStart && next.length > columns) {
+      lines.push(current);
+      current = `${indent}  ${word.trimStart()}`;
+    } else current = next;
+  }
+  return [...lines, current];
+}

@@ -1,0 +1,313 @@
+import { defined } from '../../../lib/assert.ts';
+import type { RestoredState } from '../../../raft/core/core.ts';
+import { type Configuration, makeConfiguration } from '../../../raft/core/configuration.ts';
+import { encodeConfiguration } from '../../../raft/core/configuration-codec.ts';
+import { LOG_START } from '../../../raft/core/log.ts';
+import {
+  type Entry,
+  type Envelope,
+  type HardState,
+  type Input,
+  logIndex,
+  nodeId,
+  type NodeId,
+  type Ready,
+  type Role,
+  term,
+} from '../../../raft/core/types.ts';
+import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
+import type { WalRecords } from '../../../raft/driver/wal.ts';
+import {
+  type Incarnation,
+  type SimObserver,
+  type StopReason,
+  combineObservers,
+} from '../../observer.ts';
+import { ViolationError, type Violation } from '../../violation.ts';
+import { makeInvariants } from '../invariants.ts';
+import type { InvariantPorts } from '../report.ts';
+
+/** Creates a command entry whose content defaults to its index and term. */
+export function entry(index: number, at: number, text: string = `${index}/${at}`): Entry {
+  const data = new TextEncoder().encode(text);
+  return { index: logIndex(index), term: term(at), kind: 'command', data };
+}
+
+/** Creates a configuration entry. */
+export function members(
+  index: number,
+  at: number,
+  voters: readonly string[],
+  more: { readonly outgoing?: readonly string[]; readonly learners?: readonly string[] } = {},
+): Entry {
+  const { outgoing = [], learners = [] } = more;
+  const configuration = makeConfiguration(voters.map(nodeId), {
+    outgoing: outgoing.map(nodeId),
+    learners: learners.map(nodeId),
+  });
+  const data = encodeConfiguration(configuration);
+  return { index: logIndex(index), term: term(at), kind: 'configuration', data };
+}
+
+/** Creates a log from the terms of its entries, starting at index 1. */
+export function logOf(...terms: readonly number[]): readonly Entry[] {
+  return terms.map((at, position) => entry(position + 1, at));
+}
+
+export function hard(at: number, votedFor?: string): HardState {
+  return { term: term(at), votedFor: votedFor === undefined ? undefined : nodeId(votedFor) };
+}
+
+/** The output of a scripted step. Omitted fields keep their previous value or are empty. */
+export interface ScriptedStep {
+  readonly role?: Role;
+  readonly term?: number;
+  readonly commit?: number;
+  readonly entries?: readonly Entry[];
+  readonly hard?: HardState;
+  readonly last?: number;
+  /** The candidate to which the node grants its vote. */
+  readonly votes?: string;
+  /** The ids of the reads that the node confirms. */
+  readonly reads?: readonly number[];
+  /** The ids of the reads that the node serves by its lease. */
+  readonly leaseReads?: readonly number[];
+  readonly messages?: readonly Envelope[];
+}
+
+interface ObserverOptions {
+  readonly sim: InvariantPorts;
+  readonly nodes: readonly NodeId[];
+  readonly initial: Configuration;
+}
+
+interface ScriptedNode {
+  incarnation: Incarnation;
+  role: Role;
+  term: number;
+  commit: number;
+  log: Entry[];
+  hard: HardState;
+  end: number;
+}
+
+/**
+ * Makes the observer calls of a cluster from a script, to test invariants. Each node has one WAL
+ * file, in which each batch takes 100 bytes.
+ */
+export class ScriptedCluster {
+  readonly violations: Violation[] = [];
+  /** The observer that receives all calls. A test may replace it temporarily. */
+  observer: Required<SimObserver>;
+  readonly #nodes = new Map<string, ScriptedNode>();
+  readonly #initial: Configuration;
+  #requests = 0;
+
+  /** @param make - creates the observer under test */
+  constructor(size: number, make: (options: ObserverOptions) => SimObserver = makeInvariants) {
+    const nodes = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
+    this.#initial = makeConfiguration(nodes);
+    const sim = {
+      now: () => 7,
+      fail: (error: Error) => {
+        if (!(error instanceof ViolationError)) throw error;
+        this.violations.push(error.violation);
+      },
+    };
+    this.observer = combineObservers([make({ sim, nodes, initial: this.#initial })]);
+    for (const node of nodes)
+      this.start(node, { hardState: hard(0), base: LOG_START, entries: [] });
+  }
+
+  /** The first violation as `invariant: explanation`, or undefined if there is none. */
+  get broken(): string | undefined {
+    const [first] = this.violations;
+    return first === undefined ? undefined : `${first.invariant}: ${first.sentence}`;
+  }
+
+  /** Starts the next incarnation. By default it recovers what the previous one had in memory. */
+  start(id: string, found?: Partial<RestoredState>): this {
+    const before = this.#nodes.get(id);
+    const restored: RestoredState = {
+      hardState: found?.hardState ?? before?.hard ?? hard(0),
+      base: found?.base ?? LOG_START,
+      entries: found?.entries ?? before?.log ?? [],
+    };
+    const incarnation: Incarnation = {
+      node: nodeId(id),
+      number: (before?.incarnation.number ?? 0) + 1,
+    };
+    this.#nodes.set(id, {
+      incarnation,
+      role: 'follower',
+      term: restored.hardState.term,
+      commit: 0,
+      log: [...restored.entries],
+      hard: restored.hardState,
+      end: before?.end ?? 100,
+    });
+    this.observer.started(incarnation, restored, 0);
+    return this;
+  }
+
+  stop(id: string, stop: StopReason = { type: 'power-failure' }): this {
+    this.observer.stopped(this.#node(id).incarnation, stop);
+    return this;
+  }
+
+  /** Performs one step and writes its records. `sync` makes them durable. */
+  step(id: string, fields: ScriptedStep, inputs: readonly Input[] = []): this {
+    const scripted = this.#node(id);
+    const { entries = [], hard: hardState } = fields;
+    scripted.role = fields.role ?? scripted.role;
+    scripted.term = fields.term ?? scripted.term;
+    scripted.commit = fields.commit ?? scripted.commit;
+    if (hardState !== undefined) scripted.hard = hardState;
+    for (const one of entries) {
+      scripted.log.length = one.index - 1;
+      scripted.log.push(one);
+    }
+    const committed = scripted.log.slice(0, scripted.commit);
+    this.observer.stepped(scripted.incarnation, inputs, {
+      hardState,
+      entries,
+      write: entries.length > 0 ? 1 : undefined,
+      messages: fields.messages ?? [],
+      messagesAfterSync: fields.votes === undefined ? [] : [grant(fields.votes, scripted.term)],
+      committed,
+      accepted: [],
+      refused: [],
+      reads: [
+        ...(fields.reads ?? []).map((id) => ({ id, readIndex: logIndex(scripted.commit) })),
+        ...(fields.leaseReads ?? []).map((id) => {
+          return { id, readIndex: logIndex(scripted.commit), leaseEndNs: 9 };
+        }),
+      ],
+      refusedReads: [],
+      transfers: [],
+      transferee: undefined,
+      changes: [],
+      configuration: this.#initial,
+      configurationIndex: logIndex(0),
+      rejected: [],
+      chunks: [],
+      needSnapshot: [],
+      role: scripted.role,
+      term: term(scripted.term),
+      leader: undefined,
+      commitIndex: logIndex(scripted.commit),
+      firstIndex: logIndex(1),
+      lastIndex: logIndex(fields.last ?? scripted.log.length),
+      deadlineNs: 0,
+    } satisfies Ready);
+    if (hardState === undefined && entries.length === 0) return this;
+    return this.write(id, { hardState, entries });
+  }
+
+  write(id: string, ...records: readonly WalRecords[]): this {
+    const scripted = this.#node(id);
+    scripted.end += 100;
+    this.observer.written(scripted.incarnation, 'wal', scripted.end, records);
+    return this;
+  }
+
+  /** Syncs the node's WAL, entirely or up to `bytes`. */
+  sync(id: string, bytes?: number): this {
+    this.observer.synced(nodeId(id), 'wal', bytes ?? this.#node(id).end);
+    return this;
+  }
+
+  /** Performs and syncs the same step on several nodes. */
+  replicate(ids: readonly string[], fields: ScriptedStep): this {
+    for (const id of ids) this.step(id, fields).sync(id);
+    return this;
+  }
+
+  /** Elects a node in term `at` with durable votes, and appends `own` to its log. */
+  elect(
+    id: string,
+    at: number,
+    own: readonly Entry[] = [entry(this.#node(id).log.length + 1, at)],
+  ): this {
+    this.step(id, { role: 'candidate', term: at, hard: hard(at, id) }).sync(id);
+    const voters = [...this.#nodes].filter(
+      ([name, scripted]) => name !== id && scripted.hard.term < at,
+    );
+    for (const [name, scripted] of voters.slice(0, Math.floor(this.#nodes.size / 2))) {
+      scripted.hard = hard(at, id);
+      this.write(name, { hardState: scripted.hard }).sync(name);
+    }
+    return this.step(id, { role: 'leader', entries: own }).sync(id);
+  }
+
+  apply(id: string, ...entries: readonly (Entry | number)[]): this {
+    const { incarnation, log } = this.#node(id);
+    for (const one of entries) {
+      const applied = typeof one === 'number' ? defined(log[one - 1], `entry ${one}`) : one;
+      this.observer.applied(incarnation, applied, undefined);
+    }
+    return this;
+  }
+
+  submit(id: string, what: 'command' | 'read' | 'stale'): number {
+    const request: Request =
+      what === 'command'
+        ? { type: 'command', command: { type: 'put', key: 'k', value: '1' } }
+        : { type: 'read', key: 'k', consistency: what === 'read' ? 'linearizable' : 'stale' };
+    this.#requests += 1;
+    this.observer.submitted(this.#node(id).incarnation, this.#requests, request);
+    return this.#requests;
+  }
+
+  answer(id: string, request: number, appliedIndex: number, servedBy: string = id): this {
+    const served = { servedBy: nodeId(servedBy), term: this.#node(servedBy).term, appliedIndex };
+    const answer: StoreResponse = { type: 'ok', value: null, applied: true, ...served };
+    this.observer.answered(this.#node(id).incarnation, request, answer);
+    return this;
+  }
+
+  incarnationOf(id: string): Incarnation {
+    return this.#node(id).incarnation;
+  }
+
+  #node(id: string): ScriptedNode {
+    return defined(this.#nodes.get(id), `node ${id} exists`);
+  }
+}
+
+function grant(to: string, at: number): Envelope {
+  const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
+  return { to: nodeId(to), message };
+}
+
+/** Creates a vote request from a candidate whose log ends at `last`. */
+export function voteRequest(
+  from: string,
+  at: number,
+  last: readonly [number, number] = [0, 0],
+): Input {
+  const lastLog = { index: logIndex(last[0]), term: term(last[1]) };
+  const message = { type: 'request-vote', preVote: false, term: term(at), lastLog } as const;
+  return { type: 'message', from: nodeId(from), message };
+}
+
+/** Creates a successful append response up to index `match`. */
+export function acknowledgement(from: string, at: number, match: number): Input {
+  const result = { success: true, matchIndex: logIndex(match) } as const;
+  const message = { type: 'append-response', term: term(at), round: 0, result } as const;
+  return { type: 'message', from: nodeId(from), message };
+}
+
+/** Creates an empty append from the leader of term `at`. */
+export function heartbeat(from: string, at: number): Input {
+  const position = { index: logIndex(0), term: term(0) };
+  const fields = { prev: position, entries: [], leaderCommit: logIndex(0), round: 0 } as const;
+  const message = { type: 'append-entries', term: term(at), ...fields } as const;
+  return { type: 'message', from: nodeId(from), message };
+}
+
+/** Creates a granted vote. */
+export function vote(from: string, at: number): Input {
+  const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
+  return { type: 'message', from: nodeId(from), message };
+}

@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { allVoters } from '../../raft/core/configuration.ts';
+import type { Rules } from '../../raft/core/rules.ts';
+import { logIndex } from '../../raft/core/types.ts';
+import { SimCluster } from '../cluster.ts';
+import { followedLeader } from './liveness.ts';
+import type { Simulation } from '../simulation.ts';
+import {
+  guaranteesStableLeader,
+  checkLivenessWithoutLeader,
+  checkStableLeader,
+} from './stable-leader.ts';
+import { QUICK_RESTARTS } from '../testing/test-profile.ts';
+import { smallCluster } from '../testing/small-cluster.ts';
+
+async function runCheck(
+  rules: Partial<Rules>,
+  what: (sim: Simulation, cluster: SimCluster) => Promise<unknown>,
+): Promise<SimCluster> {
+  const { sim, cluster, play } = smallCluster({
+    seed: 'steadiness',
+    profile: QUICK_RESTARTS,
+    rules,
+  });
+  return play(async () => {
+    await sim.sleep(SECOND);
+    await what(sim, cluster);
+    // Let one more event pass, so that a reported violation ends the run.
+    await sim.sleep(1);
+    return cluster;
+  });
+}
+
+const forSeconds = (sim: Simulation, cluster: SimCluster): Promise<void> =>
+  checkStableLeader(sim, cluster, 5 * SECOND);
+
+test('a leader stays in office while there are no faults (thesis §6.2)', async () => {
+  await expect(runCheck({}, forSeconds)).resolves.toBeInstanceOf(SimCluster);
+});
+
+test('a leader that steps down without cause violates liveness-steady', async () => {
+  // A response can take longer than this limit.
+  const mustStepDown: Rules['mustStepDown'] = ({ nowNs, quorumHeardNs }) =>
+    nowNs - quorumHeardNs >= 8 * MILLISECOND;
+  const checking = runCheck({ mustStepDown }, async (sim, cluster) => {
+    while (followedLeader(cluster) === undefined) await sim.sleep(MILLISECOND);
+    await forSeconds(sim, cluster);
+  });
+  await expect(checking).rejects.toMatchObject({ violation: { invariant: 'liveness-steady' } });
+});
+
+test('a profile with late heartbeats, no PreVote or no CheckQuorum does not guarantee a stable leader', () => {
+  expect(guaranteesStableLeader(QUICK_RESTARTS)).toBe(true);
+  const slow = { minNs: SECOND, maxNs: SECOND };
+  expect(guaranteesStableLeader({ ...QUICK_RESTARTS, latency: slow })).toBe(false);
+  expect(guaranteesStableLeader({ ...QUICK_RESTARTS, driftPpmMax: 900_000 })).toBe(false);
+  for (const off of [{ preVote: false }, { checkQuorum: false }]) {
+    expect(
+      guaranteesStableLeader({ ...QUICK_RESTARTS, node: { ...QUICK_RESTARTS.node, ...off } }),
+    ).toBe(false);
+  }
+});
+
+test('the remaining quorum serves while the leader is down, and the leader is restarted afterwards', async () => {
+  const cluster = await runCheck({}, checkLivenessWithoutLeader);
+  expect(cluster.nodes.filter((node) => !cluster.node(node).isUp())).toEqual([]);
+});
+
+test('a commit or read rule that needs all nodes violates liveness-progress while one is down', async () => {
+  const leaderCommitIndex: Rules['leaderCommitIndex'] = ({
+    configuration,
+    matchIndex,
+    commitIndex,
+  }) => logIndex(Math.max(commitIndex, Math.min(...allVoters(configuration).map(matchIndex))));
+  await expect(runCheck({ leaderCommitIndex }, checkLivenessWithoutLeader)).rejects.toMatchObject({
+    violation: { invariant: 'liveness-progress' },
+  });
+  const isReadConfirmed: Rules['isReadConfirmed'] = ({ configuration, round, acknowledgedRound }) =>
+    allVoters(configuration).every((voter) => acknowledgedRound(voter) >= round);
+  await expect(runCheck({ isReadConfirmed }, checkLivenessWithoutLeader)).rejects.toMatchObject({
+    violation: { invariant: 'liveness-progress' },
+  });
+});

@@ -1,0 +1,76 @@
+import { defined } from '../../lib/assert.ts';
+import type { NodeId } from '../../raft/core/types.ts';
+import type { SimCluster } from '../cluster.ts';
+import { followedLeader, failWithViolation, checkLiveness, describeNodes } from './liveness.ts';
+import type { SimProfile } from '../profile.ts';
+import type { Simulation } from '../simulation.ts';
+
+/**
+ * Returns whether the profile guarantees a stable leader: two heartbeat round trips always fit into
+ * the shortest election timeout on the fastest clock. PreVote and CheckQuorum are required, or a
+ * removed node could disrupt the cluster (thesis §4.2.3).
+ */
+export function guaranteesStableLeader({
+  node,
+  latency,
+  turnNs,
+  disk,
+  driftPpmMax = 0,
+}: SimProfile): boolean {
+  const { heartbeatIntervalNs, preVote = true, checkQuorum = true } = node;
+  const { minNs } = node.nextElectionTimeout ?? node.electionTimeout;
+  const drift = driftPpmMax / 1e6;
+  const tripNs = 2 * (latency.maxNs + turnNs + (disk.write?.maxNs ?? 0));
+  const beatNs = heartbeatIntervalNs / (1 - drift) + tripNs;
+  return preVote && checkQuorum && 2 * beatNs < minNs / (1 + drift);
+}
+
+/**
+ * Checks that the leader stays in office for `forNs` without faults, since each election costs
+ * clients an election timeout. A new term ends the run with `liveness-steady`. The check is skipped
+ * if the membership changes, because a leader may then leave.
+ */
+export async function checkStableLeader(
+  sim: Simulation,
+  cluster: SimCluster,
+  forNs: number,
+): Promise<void> {
+  const before = leadershipOf(cluster);
+  const { configuration } = cluster;
+  await sim.sleep(forNs);
+  if (before === undefined || !guaranteesStableLeader(cluster.profile)) return;
+  if (cluster.configuration !== configuration || configuration.outgoing.length > 0) return;
+  const after = leadershipOf(cluster);
+  if (after?.term === before.term) return;
+  const now = after === undefined ? 'there is no leader' : `${after.node} leads term ${after.term}`;
+  failWithViolation(sim, {
+    invariant: 'liveness-steady',
+    section: 'thesis §4.2.3, §6.2, §9.6',
+    sentence:
+      `${before.node} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` +
+      `without faults ${now} (${describeNodes(cluster)})`,
+    atNs: sim.now(),
+    nodes: [before.node],
+  });
+}
+
+function leadershipOf(
+  cluster: SimCluster,
+): { readonly node: NodeId; readonly term: number } | undefined {
+  const node = followedLeader(cluster);
+  if (node === undefined) return undefined;
+  const { term } = defined(cluster.node(node).status(), 'the leader is running');
+  return { node, term };
+}
+
+/** Stops the leader if a quorum remains, checks liveness, and restarts the leader. */
+export async function checkLivenessWithoutLeader(
+  sim: Simulation,
+  cluster: SimCluster,
+): Promise<void> {
+  const leader = followedLeader(cluster);
+  if (leader === undefined || !cluster.hasQuorumWithout([...cluster.impairedNodes, leader])) return;
+  cluster.node(leader).stop({ type: 'killed' });
+  await checkLiveness(sim, cluster);
+  cluster.node(leader).start();
+}

@@ -1,0 +1,56 @@
+import type { Random } from '../../lib/prng.ts';
+
+/**
+ * Random per-message faults on a link. Raft messages may be lost, duplicated and reordered.
+ * Forwarded client requests and their responses are never duplicated, as the driver's `Network`
+ * port guarantees.
+ */
+export interface MessageFault {
+  /** The three rates are per-message probabilities from 0 to 1. */
+  readonly lossRate: number;
+  readonly duplicateRate: number;
+  readonly reorderRate: number;
+  /** The maximum extra delay of a reordered message or a duplicate. */
+  readonly lateNsMax: number;
+}
+
+/** The faults drawn for one message. */
+export interface MessageOutcome {
+  readonly isLost: boolean;
+  /** The extra delay of the duplicate, or undefined if there is none. */
+  readonly copyLateNs: number | undefined;
+  /** The extra delay of a reordered message, or undefined if it stays in order. */
+  readonly lateNs: number | undefined;
+}
+
+const DELIVERED: MessageOutcome = { isLost: false, copyLateNs: undefined, lateNs: undefined };
+
+/** The active message faults of one link, each with its own PRNG stream. */
+export class MessageFaults {
+  readonly #troubles = new Map<MessageFault, Random>();
+
+  /** Adds a fault and returns a function that removes it. */
+  add(trouble: MessageFault, random: Random): () => void {
+    const own = { ...trouble };
+    this.#troubles.set(own, random);
+    return () => void this.#troubles.delete(own);
+  }
+
+  drawOutcome(mayArriveTwice: boolean): MessageOutcome {
+    if (this.#troubles.size === 0) return DELIVERED;
+    let fate = DELIVERED;
+    for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {
+      // Draw the same count of numbers for every message, whatever the outcome.
+      const isLost = random.float() < lossRate;
+      const isDuplicated = random.float() < duplicateRate && mayArriveTwice;
+      const isReordered = random.float() < reorderRate;
+      const [copyLateNs, lateNs] = [random.integer(0, lateNsMax), random.integer(0, lateNsMax)];
+      fate = {
+        isLost: isLost || fate.isLost,
+        copyLateNs: isDuplicated ? copyLateNs : fate.copyLateNs,
+        lateNs: isReordered ? lateNs : fate.lateNs,
+      };
+    }
+    return fate;
+  }
+}

@@ -1,0 +1,40 @@
+import { SimDisk, type DiskProfile } from '../disk/disk.ts';
+import type { DiskEvent } from '../disk/events.ts';
+import { Simulation } from '../simulation.ts';
+
+const PROFILE: DiskProfile = {
+  read: { minNs: 10, maxNs: 100 },
+  sync: { minNs: 1000, maxNs: 9000 },
+  write: { minNs: 0, maxNs: 50 },
+};
+
+/** A test fixture with one simulated disk that records its events. */
+export class DiskFixture {
+  readonly sim: Simulation;
+  readonly disk: SimDisk;
+  readonly events: DiskEvent[] = [];
+  /** Called for each disk event. */
+  tap: (event: DiskEvent) => void = () => {};
+
+  constructor(seed: string | number) {
+    this.sim = new Simulation(String(seed));
+    this.disk = new SimDisk(
+      {
+        now: () => this.sim.now(),
+        after: (ns, run) => this.sim.after(ns, run),
+        settles: () => this.sim.settles(),
+        random: this.sim.random('disk'),
+        observer: (event) => {
+          this.events.push(event);
+          this.tap(event);
+        },
+      },
+      PROFILE,
+    );
+  }
+
+  /** Runs the simulation until `work` is done. */
+  drive<T>(work: () => Promise<T>): Promise<T> {
+    return this.sim.drive(work());
+  }
+}

@@ -1,0 +1,74 @@
+import type { ConsistencyPromise, Target } from '../contracts/target.ts';
+import type { Workload } from '../contracts/workload.ts';
+import { defined } from '../lib/assert.ts';
+import type { UserError } from '../lib/user-error.ts';
+import { workloads } from '../../workloads/index.ts';
+import { usageError } from '../lib/failure-message.ts';
+
+const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload exists');
+
+export interface WorkloadChoice {
+  readonly workload: Workload;
+  /** Explains why Gong chose a workload other than the default. */
+  readonly workloadNote: string | undefined;
+}
+
+/**
+ * Returns the requested workload, or else the default, or else the first one the target supports.
+ *
+ * @throws UserError (`usage`, GONG-E147) when the target supports neither it nor a fallback
+ */
+export function chooseWorkload(
+  target: Target,
+  promise: ConsistencyPromise,
+  requested: Workload | undefined,
+): WorkloadChoice {
+  const wanted = requested ?? WORKLOAD_DEFAULT;
+  const mismatch = findWorkloadMismatch(target, promise, wanted);
+  if (mismatch === undefined) return { workload: wanted, workloadNote: undefined };
+  const workload =
+    requested ??
+    [...workloads.values()].find((one) => findWorkloadMismatch(target, promise, one) === undefined);
+  if (workload === undefined || workload === requested) throw mismatch;
+  return {
+    workload,
+    workloadNote: `using workload ${workload.name}, because ${mismatch.message}: ${mismatch.why}`,
+  };
+}
+
+/** Returns a GONG-E147 error if the target lacks the workload's operations or model. */
+export function findWorkloadMismatch(
+  target: Target,
+  { models }: ConsistencyPromise,
+  workload: Workload,
+): UserError | undefined {
+  const unsupported = (why: string, fix: string): UserError => {
+    const what = `${target.name} does not support --workload ${workload.name}`;
+    return usageError({ code: 'GONG-E147', what, why, fix });
+  };
+  const missing = workload.functions.filter((f) => !target.functions.includes(f));
+  if (missing.length > 0) {
+    return unsupported(
+      `the workload needs ${missing.join(', ')}, but the target's clients support ${target.functions.join(', ')}`,
+      `add ${missing.join(', ')} to the target, or choose another workload`,
+    );
+  }
+  if (workload.inSessions === true && target.hasSessions !== true) {
+    const why = 'the workload needs client sessions, which the target does not support';
+    return unsupported(why, 'choose a workload without sessions');
+  }
+  // Other workloads also use `txn`, for conditional transactions in a different format.
+  if (models === undefined && workload.isolationBy === 'dependencies') {
+    return unsupported(
+      `the target's consistency guarantee does not list the model ${workload.model}`,
+      `if its clients support these transactions, return models: ['${workload.model}'] from promises`,
+    );
+  }
+  if (models === undefined || models.includes(workload.model)) return undefined;
+  return usageError({
+    code: 'GONG-E147',
+    what: `${target.name} cannot be checked with --workload ${workload.name}`,
+    why: `the workload uses the model ${workload.model}, but the target's guarantee covers ${models.join(', ')}`,
+    fix: 'choose a workload with one of these models, or another --read-mode or --set',
+  });
+}
