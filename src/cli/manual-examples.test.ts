@@ -39,12 +39,12 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 const SHELL_PRELUDE = `
 gong() {
   case $1 in
-    run | nightly | compare | sweep | bench) "$NODE" "$DOOR" "$@" --dry-run ;;
-    init) "$NODE" "$DOOR" "$@" --no-check ;;
-    stale) "$NODE" "$DOOR" "$@" $(case "$*" in *--read-modes*) echo --dry-run ;; esac) ;;
-    target) "$NODE" "$DOOR" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
-    image) "$NODE" "$DOOR" "$@"; [ $? = 75 ] ;;
-    *) "$NODE" "$DOOR" "$@" ;;
+    run | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
+    init) "$NODE" "$GONG" "$@" --no-check ;;
+    stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes*) echo --dry-run ;; esac) ;;
+    target) "$NODE" "$GONG" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
+    image) "$NODE" "$GONG" "$@"; [ $? = 75 ] ;;
+    *) "$NODE" "$GONG" "$@" ;;
   esac
 }
 npx() { if [ "$1" = gong ]; then shift; gong "$@"; else [ -e "node_modules/.bin/$1" ]; fi; }
@@ -83,7 +83,7 @@ interface ShellResult {
 function shell(script: string): Promise<ShellResult> {
   const entryPoint = path.join(ROOT, 'src/cli/gong.mjs');
   const noEngine = `unix://${directory}/no-engine.sock`;
-  const env = { ...process.env, NODE: process.execPath, DOOR: entryPoint, DOCKER_HOST: noEngine };
+  const env = { ...process.env, NODE: process.execPath, GONG: entryPoint, DOCKER_HOST: noEngine };
   return new Promise((resolve) => {
     execFile(
       'bash',
@@ -138,7 +138,7 @@ beforeAll(async () => {
   }
   // This run creates `results/latest` with faults to replay. Its sanity checks need not pass.
   const firstRun = await shell(
-    '"$NODE" "$DOOR" run --nodes 3 --duration 5s --nemesis kill:one --nemesis-interval 2s',
+    '"$NODE" "$GONG" run --nodes 3 --duration 5s --nemesis kill:one --nemesis-interval 2s',
   );
   expect([0, 5], firstRun.stderr).toContain(firstRun.code);
 });

@@ -30,7 +30,7 @@ async function initAgainstServer(version: object, flags: readonly string[] = [])
   const args = [ENTRY_POINT, 'init', '--address', address, '--yes', '--no-check', ...flags];
   await promisify(execFile)(process.execPath, args, { cwd: folder });
   const config = readFileSync(path.join(folder, 'gong.config.ts'), 'utf8');
-  return { address, asked: requests, config, files: readdirSync(folder).toSorted() };
+  return { address, requests, config, files: readdirSync(folder).toSorted() };
 }
 
 const ETCD_VERSION = { etcdserver: '3.5.16', etcdcluster: '3.5.0' };
@@ -50,10 +50,7 @@ test('for a store other than etcd, gong init writes a target file', async () => 
 });
 
 test('gong init does not probe for etcd when --read is given', async () => {
-  const { asked: requests, files } = await initAgainstServer(ETCD_VERSION, [
-    '--read',
-    'GET /kv/{key}',
-  ]);
+  const { requests, files } = await initAgainstServer(ETCD_VERSION, ['--read', 'GET /kv/{key}']);
   expect(files).toContain('gong-target.ts');
   expect(requests).toEqual([]);
 });

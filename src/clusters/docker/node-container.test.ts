@@ -50,11 +50,11 @@ function setUpContainer() {
     ...options,
     onExit: (exit: NodeExit) => exits.push(exit),
   } as unknown as NodeContainerOptions);
-  return { node, exits, writeLog: (text: string) => output.write(text), end, tell: reportExit };
+  return { node, exits, writeLog: (text: string) => output.write(text), end, reportExit };
 }
 
 test("an unexpected container exit is reported with the node's last log lines", async () => {
-  const { node, exits, writeLog, end, tell: reportExit } = setUpContainer();
+  const { node, exits, writeLog, end, reportExit } = setUpContainer();
   await node.start();
   writeLog('ready\npanic: no such page\n');
   end(2);
@@ -70,7 +70,7 @@ test("an unexpected container exit is reported with the node's last log lines", 
 });
 
 test('a container exit just before a stop request is a crash, but an exit after it is not', async () => {
-  const { node, exits, end, tell: reportExit } = setUpContainer();
+  const { node, exits, end, reportExit } = setUpContainer();
   await node.start();
   end(3);
   const stopped = node.stop(30_000);

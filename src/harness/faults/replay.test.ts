@@ -61,7 +61,7 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     await clock.drive(Promise.all([work, observing]));
     return runner.records();
   };
-  return { clock, store, said: nemesisEvents, phases, run, stop, runner };
+  return { clock, store, nemesisEvents, phases, run, stop, runner };
 }
 
 /** Converts a recorded fault into a scheduled one, as `readSchedule` does. */
@@ -103,7 +103,7 @@ test('a schedule made from a recorded run hits the same nodes at the same times'
       return { kind, shape, victims, value, atNs, durationNs, startedNs, healedNs };
     }),
   );
-  expect(second.said).toEqual(first.said);
+  expect(second.nemesisEvents).toEqual(first.nemesisEvents);
 });
 
 test('a replayed leader fault need not cause an election, but must show all other evidence', async () => {
@@ -127,14 +127,7 @@ test('a scheduled fault waits neither for the cluster to settle nor for a slow h
     },
   };
   const faults = [at('pause:one', 'n2', 1_000, 500), at('kill:one', 'n3', 2_000, 3_000)];
-  const {
-    clock,
-    run,
-    said: nemesisEvents,
-    store,
-    phases,
-    runner,
-  } = setUp(faults, {
+  const { clock, run, nemesisEvents, store, phases, runner } = setUp(faults, {
     nemeses: new Map([
       ['pause', slowToHeal],
       ['kill', builtInNemesis('kill')],
@@ -173,7 +166,7 @@ test.each([
 ])(
   'a scheduled fault that is injected %s late heals as close to its scheduled time as allowed',
   async (_, lateMs, healMs) => {
-    const { run, said: nemesisEvents, clock, store } = setUp([at('pause:one', 'n2', 1_000, 2_000)]);
+    const { run, nemesisEvents, clock, store } = setUp([at('pause:one', 'n2', 1_000, 2_000)]);
     // Delay the timer for the injection, as a busy machine would.
     const sleep = clock.sleep.bind(clock);
     clock.sleep = async (ns, signal) => {
@@ -187,7 +180,7 @@ test.each([
 );
 
 test('a scheduled fault that names no nodes waits for the faults before it', async () => {
-  const { run, said: nemesisEvents } = setUp([
+  const { run, nemesisEvents } = setUp([
     at('pause:one', 'n2', 1_000, 500),
     plannedFault('partition:leader', 2_000, 100),
     at('kill:one', 'n3', 8_000, 500),
@@ -255,5 +248,5 @@ test('a script fault records the calls of its script, even when it does not heal
   const failed = setUp([fault], { nemeses: new Map([['exec', unhealing]]) });
   await expect(failed.run()).rejects.toMatchObject({ why: 'heal ended with 3' });
   expect(failed.runner.records()).toMatchObject([{ outcome: 'injected', hook: [{ code: 0 }] }]);
-  expect(failed.said.map(({ phase }) => phase)).toEqual(['start']);
+  expect(failed.nemesisEvents.map(({ phase }) => phase)).toEqual(['start']);
 });

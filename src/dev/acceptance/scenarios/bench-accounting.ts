@@ -95,7 +95,7 @@ async function runUndisturbedTrial(
  */
 async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonly string[]> {
   const { generator, latencyMs, connections, measuredMs } = trial;
-  const { id, isShort, log: say } = context;
+  const { id, isShort, log: print } = context;
   await using results = await createTempDirectory();
   await using mock = await startRaftApiMock(createMockBehaviour(trial, { hasTimeout: !isShort }));
   const operations = MEASUREMENTS.map(({ operation }) => operation).join(',');
@@ -123,8 +123,8 @@ async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonl
     must(one !== undefined && log !== undefined, `${subject}: no measurement\n${ended.stderr}`);
     const counts = checkCounts(subject, sumCounts([one.leadIn, one]), log);
     must(one.latency.count === one.succeeded, `${subject}: a success has no latency`);
-    say(`${subject}: ${counts}, as in the log`);
-    return isShort ? [] : compareTimings(one, log, say).map((text) => `${subject}: ${text}`);
+    print(`${subject}: ${counts}, as in the log`);
+    return isShort ? [] : compareTimings(one, log, print).map((text) => `${subject}: ${text}`);
   });
 }
 
@@ -188,7 +188,7 @@ function checkCounts(subject: string, counts: OperationCounts, log: readonly Log
 function compareTimings(
   figures: Measurement,
   log: readonly LogEntry[],
-  say: ScenarioContext['log'],
+  print: ScenarioContext['log'],
 ): readonly string[] {
   const timed = withStartTimes(log, figures.askedPerSecond);
   const intervalBeganMs = (timed[0]?.startedMs ?? 0) + LEAD_IN_MS;
@@ -215,7 +215,7 @@ function compareTimings(
     },
     ...rows,
   ];
-  say(`  Gong (log): ${all.map(({ text }) => text).join(', ')}`);
+  print(`  Gong (log): ${all.map(({ text }) => text).join(', ')}`);
   return all.filter(({ isClose }) => !isClose).map(({ text }) => `${text} is out of tolerance`);
 }
 

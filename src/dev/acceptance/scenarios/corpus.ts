@@ -39,7 +39,7 @@ export const corpus: Scenario = {
 async function checkWithInferredModels(
   histories: readonly CorpusEntry[],
   id: string,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<void> {
   const files = histories.map(({ file }) => file);
   const args = [GONG_PROGRAM, 'check', ...files, '--json', '--verify'];
@@ -58,7 +58,7 @@ async function checkWithInferredModels(
   must(run.code === 1, `exit ${run.code}`);
   must(run.seconds < SECONDS_MAX, `${run.seconds} s`);
   must(run.mebibytes < MEBIBYTES_MAX, `${run.mebibytes} MiB`);
-  say(
+  log(
     `${files.length} histories at once, models guessed: all right, in ` +
       `${run.seconds.toFixed(1)} s and ${run.mebibytes.toFixed(0)} MiB`,
   );
@@ -67,7 +67,7 @@ async function checkWithInferredModels(
 async function checkWithModel(
   histories: readonly CorpusEntry[],
   id: string,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<void> {
   const [first] = histories;
   must(first !== undefined, 'a group has histories');
@@ -85,7 +85,7 @@ async function checkWithModel(
   }
   must(verdicts.length === files.length, 'a file has no verdict');
   must(ended.code === (valid ? 0 : 1), `exit ${ended.code}`);
-  say(`${model}, ${valid ? 'valid' : 'invalid'}: ${files.length} of ${files.length}`);
+  log(`${model}, ${valid ? 'valid' : 'invalid'}: ${files.length} of ${files.length}`);
 }
 
 interface VerdictLine {

@@ -216,10 +216,10 @@ async function runInsideContainer(engine: Engine, isShort: boolean): Promise<str
     const [output, errors] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(stream, output, errors);
     stream.on('end', () => [output, errors].forEach((one) => one.end()));
-    const said = Promise.all([text(output), text(errors)]);
+    const texts = Promise.all([text(output), text(errors)]);
     await container.start();
     const { StatusCode: code } = await container.wait();
-    const [stdout, stderr] = await said;
+    const [stdout, stderr] = await texts;
     must(code === 0, `inside a container: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
     const { verdict } = JSON.parse(stdout);
     const { NetworkSettings } = await container.inspect();

@@ -35,7 +35,7 @@ export const readModes: Scenario = {
 async function compareAtLeader(
   id: string,
   results: string,
-  say: (text: string) => void,
+  log: (text: string) => void,
 ): Promise<void> {
   const args =
     'stale --read-modes linearizable,lease --read-from leader --nodes 5 --nemesis none --duration 4s --json';
@@ -51,7 +51,7 @@ async function compareAtLeader(
   const [linearizable = NaN, lease = NaN] = [0, 1].map((mode) =>
     median(rounds.map((round) => round[mode] ?? NaN)),
   );
-  say(
+  log(
     `reads at the leader, medians of ${ROUNDS} rounds: linearizable ${linearizable} ns, lease ${lease} ns`,
   );
   must(lease < linearizable, 'reads by a lease were not faster');

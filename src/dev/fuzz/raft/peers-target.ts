@@ -64,7 +64,7 @@ const stream = fc.record({
     fc.record({ mutations, isFrame: fc.boolean() }),
   ),
   hasHandshake: fc.oneof({ weight: 5, arbitrary: fc.constant(true) }, fc.constant(false)),
-  pieces: fc.array(chunk, { maxLength: 4 }),
+  chunks: fc.array(chunk, { maxLength: 4 }),
 });
 type Stream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
 
@@ -104,7 +104,7 @@ export const fuzzPeers: FuzzTarget = async ({ inputs, seed, path }) => {
 };
 
 function assemble(
-  { to, from, handshake, hasHandshake, pieces: chunks }: Stream,
+  { to, from, handshake, hasHandshake, chunks }: Stream,
   token: string,
 ): { readonly bytes: Uint8Array; readonly what: string } {
   const ids = ['n1', 'n2', 'n3'];

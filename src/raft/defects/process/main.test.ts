@@ -38,18 +38,18 @@ function run(program: string, args: readonly string[], variables: NodeJS.Process
     encoding: 'utf8',
     input: '',
   });
-  return { status, said: stdout + stderr };
+  return { status, output: stdout + stderr };
 }
 
 test('a node started with a planted bug announces the bug on its first output line', () => {
-  const { status, said: output } = run(PLANTED_BUG_MAIN, [NAME, ...node]);
+  const { status, output } = run(PLANTED_BUG_MAIN, [NAME, ...node]);
   expect(output).toMatch(/^\*\*\* PLANTED BUG vote-twice: .*\n.*serves clients/s);
   expect(status).toBe(0);
 });
 
 test('the planted-bug entry point exits with a usage error for a missing or unknown bug name', () => {
   for (const args of [node, ['vote-thrice', ...node]]) {
-    const { status, said: output } = run(PLANTED_BUG_MAIN, args);
+    const { status, output } = run(PLANTED_BUG_MAIN, args);
     expect(output).toMatch(/unknown planted bug .*vote-twice/);
     expect(status).toBe(64);
   }
@@ -73,11 +73,11 @@ test.each(FORMS)(
       [node, { GONG_RAFT_DEFECT: NAME }, /GONG_RAFT_DEFECT/],
     ];
     for (const [args, variables, why] of refused) {
-      const { status, said: output } = run(program, args, variables);
+      const { status, output } = run(program, args, variables);
       expect(output).toMatch(why);
       expect(status).toBe(64);
     }
-    const { status, said: output } = run(program, node, { GONG_DEFECT: NAME, DEFECT: NAME });
+    const { status, output } = run(program, node, { GONG_DEFECT: NAME, DEFECT: NAME });
     expect(output).toMatch(/serves clients/s);
     expect(output).not.toMatch(/planted/i);
     expect(status).toBe(0);
