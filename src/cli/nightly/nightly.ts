@@ -5,6 +5,7 @@ import { parseRetention } from '../../experiments/nightly/remove-old.ts';
 import { printNightlyResult } from '../../experiments/nightly/save.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
 import { runNightlySuite } from '../../experiments/nightly/run-nightly.ts';
+import { parseShard, type Shard } from '../../experiments/sweep/matrix.ts';
 
 export interface NightlyFlags {
   readonly config?: string;
@@ -44,9 +45,9 @@ export async function nightlyVerb(
 }
 
 /** @throws UserError (`usage`, GONG-E062) */
-function shardFlag(text = '1/1'): { readonly index: number; readonly count: number } {
-  const [, index = NaN, count = NaN] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
-  if (index >= 1 && index <= count && count <= 1000) return { index, count };
+function shardFlag(text = '1/1'): Shard {
+  const shard = parseShard(text);
+  if (shard !== undefined && shard.count <= 1000) return shard;
   throw usageError({
     code: 'GONG-E062',
     what: `invalid --shard ${text}`,
