@@ -10,12 +10,12 @@ import type { Beginning } from './setup.ts';
  * @param first - the object's first real operation
  */
 export function operationsOf(
-  beginning: Beginning,
+  setup: Beginning,
   first: Pick<Operation, 'key' | 'invokeTime'>,
 ): readonly Operation[] {
   const { key, invokeTime: time } = first;
-  let position = -2 * beginning.reduce((sum, step) => sum + step.length, 0);
-  return beginning.flatMap((step) => {
+  let position = -2 * setup.reduce((sum, step) => sum + step.length, 0);
+  return setup.flatMap((step) => {
     const begin = position;
     position += 2 * step.length;
     return step.map(({ f, input, output, process }, i): Operation => ({

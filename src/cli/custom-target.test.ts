@@ -117,7 +117,7 @@ test.concurrent(
     expect(status).toBe(75);
     for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
     // The error quotes the node's last output.
-    expect(stderr).toMatch(/n1 .*:\n[\s\S]*\| .*Cannot find module/);
+    expect(stderr).toMatch(/n1:\n[\s\S]*\| .*Cannot find module/);
   },
 );
 

@@ -68,7 +68,7 @@ export const RULES: readonly ImportRule[] = [
   { path: 'src/clusters', imports: [CONTRACTS, LIB] },
   { path: 'src/targets', imports: [...TARGET, 'checker'] },
   { path: 'src/targets/index.ts', imports: [...TARGET, 'workloads'] },
-  { path: 'src/targets/workload-fit.ts', imports: [...TARGET, 'workloads'] },
+  { path: 'src/targets/workload-compatibility.ts', imports: [...TARGET, 'workloads'] },
   { path: 'src/targets/install', imports: [...TARGET, 'src/clusters/docker/images'] },
   { path: 'src/targets/planted', imports: [...TARGET, 'checker', 'src/raft/kv'] },
   {

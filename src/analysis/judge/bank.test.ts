@@ -39,8 +39,8 @@ test('a bank history with consistent transfers is valid, with the total taken fr
 });
 
 test.each([
-  ['a wrong total', ['{0 40, 1 60}', MOVED, '{0 35, 1 60}'], /95 .*100/],
-  ['a wrong sum', ['{0 40, 1 60}', '99'], /99 .*100/],
+  ['a wrong total', ['{0 40, 1 60}', MOVED, '{0 35, 1 60}'], /95\b.*100/],
+  ['a wrong sum', ['{0 40, 1 60}', '99'], /99\b.*100/],
   ['an account missing', ['{0 40, 1 60}', '{0 100}'], /"1"/],
   ['a new account', ['{0 40, 1 60}', '{0 40, 1 50, 2 10}'], /"2"/],
   ['an overdrawn account', ['{0 -5, 1 105}'], /-5 .*"0"/],

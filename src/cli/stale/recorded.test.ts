@@ -45,7 +45,7 @@ test('a client that reads the value its own compare-and-set replaced violates re
     ...completed(7, 'read', 'red'),
   );
   const { stdout } = stale('own-swap.jsonl', history, '--csv', csv);
-  expect(stdout).toContain('read your writes: BROKEN by 1 of 1');
+  expect(stdout).toContain('read your writes: VIOLATED by 1 of 1');
   expect(readFileSync(csv, 'utf8')).toMatch(/,readYourWrites$/m);
 });
 
@@ -59,18 +59,18 @@ const ALTERNATING = [
 ];
 
 test('reads that alternate between two concurrent writes violate monotonic reads', () => {
-  expect(stale('alternating.csv', ALTERNATING).stdout).toContain('monotonic reads: BROKEN');
+  expect(stale('alternating.csv', ALTERNATING).stdout).toContain('monotonic reads: VIOLATED');
 });
 
 test('monotonic reads is not decided if only an unknown initial value can satisfy it', () => {
   expect(stale('alternating.csv', ALTERNATING, '--initial', 'unknown').stdout).toContain(
-    'monotonic reads: not decided',
+    'monotonic reads: undecided',
   );
 });
 
 test('a client stays one session when its operations overlap', () => {
   const history = [HEADER, 'a,write,1,0,1', 'b,read,1,2,6', 'b,write,2,4,8', 'b,read,1,10,11'];
-  expect(stale('overlap.csv', history).stdout).toContain('read your writes: BROKEN');
+  expect(stale('overlap.csv', history).stdout).toContain('read your writes: VIOLATED');
 });
 
 test('session guarantees are checked even if the staleness of no read can be measured', () => {
@@ -81,7 +81,7 @@ test('session guarantees are checked even if the staleness of no read can be mea
     ...completed(1, 'get', null),
   );
   const { status, stdout } = stale('deleted.jsonl', history);
-  expect(stdout).toContain('read your writes: BROKEN');
+  expect(stdout).toContain('read your writes: VIOLATED');
   expect(status).toBe(5);
 });
 
@@ -99,7 +99,7 @@ test.each([
     );
     const { stdout } = stale('impossible.jsonl', history);
     expect(stdout).toMatch(/^Δ-atomic.* (no|every) Δ.*\nk-atomic.* (no|every) k$/m);
-    expect(stdout).toContain('read your writes: not decided');
+    expect(stdout).toContain('read your writes: undecided');
     expect(stdout).not.toMatch(/: (kept|passed|satisfied)/);
   },
 );

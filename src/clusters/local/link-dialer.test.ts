@@ -103,7 +103,7 @@ test.each<[string, readonly Buffer[], string]>([
 test('each SOCKS message is parsed only once its last byte has arrived', () => {
   const name = Buffer.from([5, 1, 0, 3, 2, 110, 50, 9, 76]);
   const options = [
-    [GREETING, readSocksGreeting, { knowsLogin: true, bytes: 4 }],
+    [GREETING, readSocksGreeting, { supportsLogin: true, bytes: 4 }],
     [LOGIN, readSocksLogin, { user: 'n1', bytes: 9 }],
     [connectTo(192, 0, 2, 2), readSocksRequest, { host: '192.0.2.2', bytes: 10 }],
     [name, readSocksRequest, { host: 'n2', bytes: 9 }],

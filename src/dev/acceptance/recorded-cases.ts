@@ -488,7 +488,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a client misses its own compare-and-set',
     command: 'stale FILE',
     exit: 0,
-    expected: /read your writes: BROKEN/,
+    expected: /read your writes: VIOLATED/,
     shared: ['isolation/stale-own-cas.jsonl'],
     own: csv(REGISTER_ROWS, 'a,ok,write,x,5,1,6', 'b,ok,cas,x,"[5,6]",2,7', 'b,ok,read,x,5,7,9'),
   },
@@ -496,7 +496,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'a client reads a value again after a different one',
     command: 'stale FILE --time-unit ms',
     exit: 0,
-    expected: /monotonic reads: BROKEN/,
+    expected: /monotonic reads: VIOLATED/,
     shared: ['isolation/stale-back-and-forth.csv'],
     own: csv(
       REGISTER_ROWS,

@@ -4,7 +4,7 @@ import { startVitest } from 'vitest/node';
 import { readJob } from './trials.ts';
 
 /** Simulated runs cover random schedules better than these tests do. */
-const LEFT_OUT = '**/{safety,membership,driver}.property.test.ts';
+const LEFT_OUT = '**/{safety,membership,driver}.property*.test.ts';
 
 const folder = process.argv[2] ?? '';
 const { sources } = readJob(folder);

@@ -4,7 +4,45 @@ import { formatMarkdownTable } from '../testing/markdown.ts';
 const ERROR_CODE = /GONG-E\d{3}/g;
 
 /** Errors whose message is not a literal beside the code, or says too little without its values. */
-const DESCRIPTIONS: Readonly<Record<string, string>> = {};
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  'GONG-E054': 'the target raft does not support an operation of the workload',
+  'GONG-E059': 'the TLS files of a node are missing or invalid',
+  'GONG-E061': 'the command line has an unknown command or option, or an invalid argument',
+  'GONG-E070': 'Gong has hit a bug, or one of its files is missing',
+  'GONG-E101': 'a history file cannot be read or decompressed',
+  'GONG-E102': 'a line of a history is not a valid event',
+  'GONG-E103': 'the events of a history do not pair up into operations',
+  'GONG-E104': 'an operation is not valid for the model',
+  'GONG-E108': 'the format of a history file is not recognized',
+  'GONG-E111': 'the budget or an interruption ended the reading of a history',
+  'GONG-E131': 'the links or groups of a scheduled fault are invalid',
+  'GONG-E133': 'a number in a scheduled fault is missing or out of range',
+  'GONG-E134': 'a list of nodes in a scheduled fault is invalid',
+  'GONG-E151': 'a fault script failed or timed out while it injected a fault',
+  'GONG-E152': 'a fault script failed or timed out while it healed a fault',
+  'GONG-E157': 'a simulator schedule file is missing or invalid',
+  'GONG-E172': 'a threshold names an unknown operation',
+  'GONG-E173': 'a threshold has an invalid limit',
+  'GONG-E226': 'the target etcd has no setting of this name',
+  'GONG-E227': 'a setting of the target etcd has an invalid value',
+  'GONG-E228': 'the target etcd does not support an operation of the workload',
+  'GONG-E274': 'an archive is damaged, encrypted or too large, or has unsafe paths',
+  'GONG-E291': 'gong stale needs either a history file or --read-modes',
+  'GONG-E292': 'no read of the history could be measured for staleness',
+  'GONG-E340': 'gong compare needs two variants',
+  'GONG-E360': 'gong sweep needs at least two values in each dimension',
+  'GONG-E403': 'a setting of the target consul is unknown or invalid',
+  'GONG-E404': 'the target consul does not support an operation of the workload',
+  'GONG-E405': 'the target redis does not support an operation of the workload',
+  'GONG-E406': 'a setting of the target redis, valkey or redlock is unknown or invalid',
+  'GONG-E414': 'a history violates strict serializability only through reads of nil',
+  'GONG-E420': 'the digest of a nightly run was not sent to the webhook',
+  'GONG-E430': 'a target whose operations take several requests does not support an operation of the workload',
+  'GONG-E431': 'a setting of the target zookeeper is unknown or invalid',
+  'GONG-E440': 'the target nats has no settings',
+  'GONG-E465': 'a SQL target does not support an operation of the workload',
+  'GONG-E520': '--from and --to do not match the faults or the target',
+};
 
 /** Collects the messages of every error code that the product's sources mention. */
 export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<string, string[]> {

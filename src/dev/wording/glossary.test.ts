@@ -29,7 +29,7 @@ const GLOSSARY: Readonly<Record<string, string>> = {
 
 /** Released JSON fields and exports keep their names. */
 const RELEASED_NAMES = new Set(
-  `Beginning BegunPart asked askedPerSecond faultStretches isTold remarks says sentence sentences staleSentence toldNil`.split(
+  `Beginning Beginnings begunBy sentenceOf BegunPart asked askedPerSecond faultStretches isTold remarks says sentence sentences staleSentence toldNil`.split(
     ' ',
   ),
 );

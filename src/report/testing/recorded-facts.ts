@@ -120,12 +120,12 @@ export class RecordedFacts {
       })
       // All events move by a second, so that the initial state has times before them.
       .replaceAll(/\d+\.\d{3} s/g, (time) => seconds((Number.parseFloat(time) + 1) * SECOND))
-      .replaceAll(' (at the beginning)', ` by process ${INITIAL_PROCESS} (0.000 s to 0.001 s)`)
+      .replaceAll(' (at the start of the history)', ` by process ${INITIAL_PROCESS} (0.000 s to 0.001 s)`)
       .replaceAll(
-        /(?<=acknowledged|the last) at the beginning/g,
+        /(?<=acknowledged|the last) at the start of the history/g,
         ` at 0.001 s by process ${INITIAL_PROCESS}`,
       )
-      .replaceAll('at the beginning', `by process ${INITIAL_PROCESS} at 0.000 s`);
+      .replaceAll('at the start of the history', `by process ${INITIAL_PROCESS} at 0.000 s`);
     const ofKey = events.filter((each) => each.process !== 'nemesis' && (each.key ?? null) === key);
     const moved = ofKey.map((event) => ({ ...event, time: event.time + SECOND }));
     verifyExplanation(standard, [...this.#initialEvents(), ...moved]);

@@ -54,7 +54,7 @@ test('only the last drawn block is on the screen, for any width and content', ()
     .string({ unit: 'grapheme', maxLength: 120 })
     .map((text) => text.replaceAll('\n', ' '));
   const steps = fc.array(
-    fc.record({ lines: fc.array(line, { maxLength: 5 }), say: fc.boolean() }),
+    fc.record({ lines: fc.array(line, { maxLength: 5 }), hasMessage: fc.boolean() }),
     { minLength: 1, maxLength: 8 },
   );
   fc.assert(
@@ -62,7 +62,7 @@ test('only the last drawn block is on the screen, for any width and content', ()
       const terminal = new FakeTerminal(columns);
       const block = new LiveBlock(terminal);
       let messageCount = 0;
-      for (const { lines, say: hasMessage } of list) {
+      for (const { lines, hasMessage } of list) {
         if (hasMessage) {
           block.print('m\n');
           messageCount++;

@@ -81,7 +81,7 @@ test('a thread that dies or is stuck fails the search with GONG-E158', async () 
   });
   await expect(
     fakeSearch(['1-ok', '2-hang'], { threads: 1, patienceNs: 2 * SECOND }),
-  ).rejects.toMatchObject({ ...gone, why: expect.stringContaining('silent') as unknown });
+  ).rejects.toMatchObject({ ...gone, why: expect.stringContaining('stuck') as unknown });
 });
 
 test('an exception in a run is reported as a bug in Gong, unless an earlier seed fails', async () => {

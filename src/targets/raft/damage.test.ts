@@ -132,7 +132,7 @@ async function refusesOrRepairs(isInContainers: boolean): Promise<void> {
     ]);
     expect(processes.pid(n2)).toBeUndefined();
     // The node's last output may not have reached the log file yet.
-    await vi.waitFor(() => expect(log(n2)).toContain('damaged or missing'), 30_000);
+    await vi.waitFor(() => expect(log(n2)).toContain('corrupt or missing'), 30_000);
     await write(cluster, 1000);
     await fault[Symbol.asyncDispose]();
     await waitUntilServing(cluster, n2);

@@ -1,18 +1,18 @@
 import { type Answer, HttpClient, type TargetDefinition } from 'gong/target';
 
 export const target: TargetDefinition = {
-  // What its clients can do, and what the store promises to whoever does it.
+  // The operations that the client supports, and the store's consistency guarantee.
   functions: ['read', 'write', 'cas'],
   promises: () => ({ consistency: 'linearizable' }),
 
-  // Does this node serve? Whatever is thrown means that it does not.
+  // Checks that a node is ready. An exception means that it is not.
   async probe(url, timeoutNs) {
     await using http = new HttpClient(url);
     const { status, body } = await http.request({ method: 'GET', path: '/health' }, timeoutNs);
     return status === 200 && 'reads' in JSON.parse(body) ? {} : undefined;
   },
 
-  // One client, one connection, one operation at a time. It never repeats a request.
+  // Each client has one connection and one pending operation, and never retries.
   connect(url) {
     const http = new HttpClient(url);
     return {
@@ -41,12 +41,12 @@ export const target: TargetDefinition = {
   },
 };
 
-/** Values are kept as JSON; null stands for what is absent. */
+/** Values are stored as JSON; null means that the key is absent. */
 function encode(value: unknown): string | null {
   return value === null ? null : JSON.stringify(value);
 }
 
-/** An answer that does not say whether it happened is no proof that it did not. */
+/** Unless the response proves that the operation failed, its outcome is unknown. */
 function unclear(status: number): Answer {
   return { type: 'info', error: `status ${status}` };
 }

@@ -35,7 +35,7 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
   },
   'compare-threshold': {
     exits: [3],
-    shows: [/p99 < 400ms is broken/],
+    shows: [/p99 < 400ms failed/],
     lacks: /against old: better/,
   },
   'compare-weaker': { exits: [1], shows: [/lost-write/, /comparison\.html/, /runs\.csv/] },
@@ -45,9 +45,9 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
   'nightly-blind': {
     exits: [0, 64, 0],
     shows: [/history was removed/],
-    lacks: /no client ever began|differ$/m,
+    lacks: /no client started|differ$/m,
   },
-  'nightly-expect': { exits: [1], lacks: /given up|giving up/ },
+  'nightly-expect': { exits: [1], lacks: /abandon/ },
   'nightly-last-wins': { exits: [3], shows: [/^[1-9]\d*$/m] },
   'nightly-merged': { exits: [1], shows: [/value-never-written/, /stale/, /index out of range/] },
   // The script only shows why a self-test must use the options of its suite.
@@ -55,7 +55,7 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
   'nightly-resume': { exits: [1, 1, 1], lacks: /GONG-E181/ },
   'nightly-text': { exits: [6], lacks: /^\s*::error title=from the store|(?<!\\)!\[x\]\(/m },
   'nightly-twice': { exits: [64, 1], shows: [/GONG-E560/] },
-  'sweep-best': { exits: [0, 75, 0], shows: [/never best: refuses/] },
+  'sweep-best': { exits: [0, 75, 0], shows: [/disqualified: refuses/] },
   'sweep-crash': { exits: [6, 6], lacks: /crash: 0/ },
   'sweep-stale': { exits: [1], shows: [/not reused: changed: .*mock\.ts/] },
 };

@@ -31,7 +31,7 @@ export const sweep: Scenario = {
 
     const second = startProcess([GONG_PROGRAM, ...args('whole')], { id });
     await waitUntil('the sweep to resume', 60_000, () =>
-      second.stderrSoFar().includes('1 of them done before'),
+      second.stderrSoFar().includes('1 already done'),
     );
     second.child.kill('SIGKILL');
     await second.ended;
@@ -39,7 +39,7 @@ export const sweep: Scenario = {
 
     const third = await gong(args('whole'), { id });
     must(third.code === 0, `the last part ended with ${third.code}\n${third.stderr}`);
-    must(third.stderr.includes('1 of them done before'), third.stderr);
+    must(third.stderr.includes('1 already done'), third.stderr);
     const whole = await readCombinations(path.join(results.path, 'whole'));
     log(`${whole.length} cells after Ctrl-C and kill -9`);
     must(whole.length === count, `cells: ${whole.join('; ')}`);

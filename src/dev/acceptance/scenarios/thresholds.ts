@@ -52,7 +52,7 @@ export const thresholds: Scenario = {
         must(result.kept === (text !== BROKEN), `${text} is kept: ${result.kept}`);
         const line = ended.stdout.split('\n').find((one) => one.startsWith(`threshold  ${text}: `));
         must(
-          line?.endsWith(result.kept ? ', kept' : ', BROKEN') === true,
+          line?.endsWith(result.kept ? ', passed' : ', BROKEN') === true,
           `${text} is not shown as it is: ${line}`,
         );
         log(`exit ${code}  ${line}`);

@@ -51,7 +51,7 @@ async function checkElleCases({ id, log }: ScenarioContext): Promise<void> {
   for (const [file, level, anomaly] of ELLE_FILES) {
     const { code, stdout } = await gong(['check', path.join(CORPUS, 'elle', file)], { id });
     must(
-      code === 1 && stdout.includes(`keeps: ${level}\n`) && stdout.includes(`\n${anomaly} `),
+      code === 1 && stdout.includes(`satisfied: ${level}\n`) && stdout.includes(`\n${anomaly} `),
       stdout,
     );
     log(`${file}: ${anomaly}, keeps ${level}`);

@@ -90,7 +90,7 @@ test('the reference node must not be slower than the nodes of another checkout',
   ];
   const goal = (other: number): unknown =>
     evaluateGoals(aggregateRepetitions(CELL, against(other))).at(-1);
-  expect(goal(4000)).toMatchObject({ isMust: true, isMet: true });
+  expect(goal(4000)).toMatchObject({ isRequired: true, isMet: true });
   expect(goal(4300)).toMatchObject({
     text: "writes at 64: 0.93 of the other Gong's throughput, at least 0.95",
     isMet: false,
