@@ -1,4 +1,3 @@
-import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { mulberry32 } from './generate.ts';
 import { simulateEvents } from './simulate.ts';
@@ -74,13 +73,10 @@ export function generateCorruptedEvents(model: string, seed: number): readonly H
     }));
   });
   const merged: HistoryEvent[] = [];
-  const next = parts.map(() => 0);
   for (;;) {
-    const open = [...parts.keys()].filter((i) => (next[i] ?? 0) < (parts[i]?.length ?? 0));
-    const i = pick(random, open);
-    if (i === undefined) return merged;
-    const event = defined(parts[i]?.[next[i] ?? 0], 'the next event of a key');
-    next[i] = (next[i] ?? 0) + 1;
+    const open = parts.filter((part) => part.length > 0);
+    const event = pick(random, open)?.shift();
+    if (event === undefined) return merged;
     merged.push({ ...event, index: merged.length, time: merged.length * 1_000_000 });
   }
 }

@@ -1,5 +1,6 @@
 import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
+import type { CallResponse } from './objects.ts';
 
 export interface GenerateOptions {
   readonly seed: number;
@@ -35,32 +36,84 @@ interface Store {
   readonly versions: Version[];
 }
 
-interface PendingCall {
-  readonly invoke: HistoryEvent;
-  readonly store: Store;
-  /** The response, once the operation has taken effect. */
-  answer:
-    { readonly type: 'ok' | 'fail'; readonly value: Json; readonly applied?: boolean } | undefined;
-  version: Version | undefined;
+export interface ClientCall {
+  readonly f: string;
+  readonly value: Json;
+  readonly process: number;
+  /** The response, once the call has taken effect. */
+  answer?: CallResponse | undefined;
+}
+
+export type EventContent = Omit<CallResponse, 'type'> & { readonly type: HistoryEvent['type'] };
+
+/** The system that simulated clients call. It also records their events. */
+interface CalledSystem<Call> {
+  invoke(process: number): Call;
+  /** Sets the call's `answer`, unless the call is blocked. */
+  takeEffect(call: Call): void;
+  complete(call: Call, completion: EventContent): void;
 }
 
 /**
- * Simulates clients of a correct register. Each operation takes effect at a random point between
- * its invocation and its completion. A crashed one takes effect at any later time, or never.
+ * Runs concurrent clients. Each call takes effect at a random point between its invocation and its
+ * completion. A crashed call takes effect at any later time, or never. A blocked call may time out.
  */
+export function runClients<Call extends ClientCall>(
+  options: Pick<GenerateOptions, 'operations' | 'processes' | 'crashRate'>,
+  random: () => number,
+  system: CalledSystem<Call>,
+): void {
+  const processes = Array.from({ length: options.processes }, (_, i) => i);
+  const pending = new Map<number, Call>();
+  /** Crashed calls that may still take effect. */
+  const crashedCalls: Call[] = [];
+  let invoked = 0;
+  while (invoked < options.operations || pending.size > 0) {
+    const slot = Math.floor(random() * processes.length);
+    const process = defined(processes[slot], 'a slot');
+    const call = pending.get(process);
+    if (call === undefined) {
+      if (invoked++ < options.operations) pending.set(process, system.invoke(process));
+    } else if (random() < (options.crashRate ?? 0) / 2) {
+      // Some clients get no response at all, so their invocation has no completion event.
+      if (random() < 0.8) system.complete(call, { type: 'info', value: call.value });
+      pending.delete(process);
+      processes[slot] = process + options.processes;
+      if (call.answer === undefined) crashedCalls.push(call);
+    } else if (call.answer !== undefined) {
+      system.complete(call, call.answer);
+      pending.delete(process);
+    } else {
+      system.takeEffect(call);
+      if (call.answer === undefined && random() < 0.2) {
+        system.complete(call, { type: 'fail', value: call.value });
+        pending.delete(process);
+      }
+    }
+    if (crashedCalls.length > 0 && random() < 0.05) {
+      const [crashed] = crashedCalls.splice(Math.floor(random() * crashedCalls.length), 1);
+      if (crashed !== undefined && random() < 0.7) system.takeEffect(crashed);
+    }
+  }
+}
+
+interface PendingCall extends ClientCall {
+  /** The position of the invocation. */
+  readonly invoke: number;
+  readonly store: Store;
+  version?: Version;
+}
+
+/** Simulates clients of a correct register. */
 export function generateHistory(options: GenerateOptions): readonly HistoryEvent[] {
   return new RegisterSimulation(options).run();
 }
 
-class RegisterSimulation {
+class RegisterSimulation implements CalledSystem<PendingCall> {
   readonly #options: GenerateOptions;
   readonly #random: () => number;
   readonly #events: HistoryEvent[] = [];
   readonly #stores: Store[];
-  readonly #pending = new Map<number, PendingCall>();
-  /** Crashed operations that may still take effect. */
-  #crashedCalls: PendingCall[] = [];
-  readonly #processes: number[];
   #time = 0;
   #invoked = 0;
   #written = 0;
@@ -75,37 +128,20 @@ class RegisterSimulation {
       key: keys === 0 ? undefined : `k${i}`,
       versions: [{ value: null, invoke: -1, return: -1 }],
     }));
-    this.#processes = Array.from({ length: options.processes }, (_, i) => i);
   }
 
   run(): readonly HistoryEvent[] {
-    while (this.#invoked < this.#options.operations || this.#pending.size > 0) {
-      const slot = this.#below(this.#processes.length);
-      const process = defined(this.#processes[slot], 'a slot');
-      const call = this.#pending.get(process);
-      if (call === undefined) {
-        if (this.#invoked < this.#options.operations) this.#invoke(process);
-      } else if (this.#random() < (this.#options.crashRate ?? 0) / 2) {
-        this.#crash(slot, process, call);
-      } else if (call.answer === undefined) {
-        this.#takeEffect(call);
-      } else {
-        this.#complete(process, call, call.answer);
-      }
-      if (this.#crashedCalls.length > 0 && this.#random() < 0.05) {
-        const [crashed] = this.#crashedCalls.splice(this.#below(this.#crashedCalls.length), 1);
-        if (crashed !== undefined && this.#random() < 0.7) this.#takeEffect(crashed);
-      }
-    }
+    runClients(this.#options, this.#random, this);
     return this.#events;
   }
 
-  #invoke(process: number): void {
+  invoke(process: number): PendingCall {
     const store = defined(this.#stores[this.#below(this.#stores.length)], 'a store');
     const { f, value } = this.#draw();
-    const invoke = this.#record('invoke', process, f, store.key, value);
+    const call = { f, value, process, store, invoke: this.#events.length };
+    this.#record(call, { type: 'invoke', value });
     this.#invoked++;
-    this.#pending.set(process, { invoke, store, answer: undefined, version: undefined });
+    return call;
   }
 
   #draw(): { readonly f: string; readonly value: Json } {
@@ -135,13 +171,13 @@ class RegisterSimulation {
     return model === 'kv' && hasAppends === true ? `${number} ` : number;
   }
 
-  #takeEffect(call: PendingCall): void {
-    const { f, value } = call.invoke;
+  takeEffect(call: PendingCall): void {
+    const { f, value } = call;
     const { versions } = call.store;
     const state = defined(versions.at(-1), 'the current version').value;
     const set = (next: Json, answer: Json): void => {
       const isLost = this.#isDue('lost-write');
-      call.version = { value: next, invoke: call.invoke.index, return: Infinity };
+      call.version = { value: next, invoke: call.invoke, return: Infinity };
       if (!isLost) versions.push(call.version);
       call.answer = { type: 'ok', value: answer };
     };
@@ -166,7 +202,7 @@ class RegisterSimulation {
   /** Returns a version that was overwritten before the read began, if a stale read is due. */
   #staleVersion(call: PendingCall): Version | undefined {
     const { versions } = call.store;
-    const newer = versions.findLast((version) => version.return < call.invoke.index);
+    const newer = versions.findLast((version) => version.return < call.invoke);
     if (newer === undefined || newer.invoke < 0) return undefined;
     const older = versions.findLast((version) => version.return < newer.invoke);
     return older !== undefined && this.#isDue('stale-read') ? older : undefined;
@@ -180,33 +216,19 @@ class RegisterSimulation {
     return this.#isPlanted;
   }
 
-  #complete(process: number, call: PendingCall, answer: NonNullable<PendingCall['answer']>): void {
-    const { f } = call.invoke;
-    const { type, value, applied } = answer;
-    const event = this.#record(type, process, f, call.store.key, value, applied);
-    if (call.version !== undefined) call.version.return = event.index;
-    this.#pending.delete(process);
-  }
-
-  #crash(slot: number, process: number, call: PendingCall): void {
-    const { f, value } = call.invoke;
-    // Some clients get no response at all, so their invocation has no completion event.
-    if (this.#random() < 0.8) this.#record('info', process, f, call.store.key, value);
-    this.#pending.delete(process);
-    this.#processes[slot] = process + this.#options.processes;
-    if (call.answer === undefined) this.#crashedCalls.push(call);
+  complete(call: PendingCall, completion: EventContent): void {
+    if (call.version !== undefined && completion.type !== 'info') {
+      call.version.return = this.#events.length;
+    }
+    this.#record(call, completion);
   }
 
   #record(
-    type: HistoryEvent['type'],
-    process: number,
-    f: string,
-    key: string | undefined,
-    value: Json,
-    applied?: boolean,
-  ): HistoryEvent {
+    { process, f, store: { key } }: PendingCall,
+    { type, value, applied }: EventContent,
+  ): void {
     this.#time += 1_000 + this.#below(2_000_000);
-    const event: HistoryEvent = {
+    this.#events.push({
       index: this.#events.length,
       time: this.#time,
       type,
@@ -216,9 +238,7 @@ class RegisterSimulation {
       value,
       node: `n${((process % this.#options.processes) % 5) + 1}`,
       ...(applied === undefined ? undefined : { applied }),
-    };
-    this.#events.push(event);
-    return event;
+    });
   }
 
   #below(bound: number): number {

@@ -89,12 +89,13 @@ function drawRegisterCall(functions: readonly string[], readF: string) {
   };
 }
 
-/** Returns a factory for a container that removes the element at the index that `at` chooses. */
-function containerFactory(
+/** Simulates a container that removes the element at the index that `at` chooses. */
+function container(
   put: string,
-  at: (elements: readonly Json[], draw: () => number) => number,
-) {
-  return (): ReferenceObject => {
+  take: string,
+  at: (length: number, turn: number) => number,
+): ObjectSimulation {
+  const make = (): ReferenceObject => {
     const elements: Json[] = [];
     let turn = 0;
     return {
@@ -104,14 +105,12 @@ function containerFactory(
           return ok(value);
         }
         if (elements.length === 0) return ok(null);
-        const [taken] = elements.splice(
-          at(elements, () => (turn += 7)),
-          1,
-        );
-        return ok(taken ?? null);
+        turn += 7;
+        return ok(elements.splice(at(elements.length, turn), 1)[0] ?? null);
       },
     };
   };
+  return { make, draw: drawContainerCall(put, take) };
 }
 
 function drawContainerCall(put: string, take: string) {
@@ -348,11 +347,6 @@ function elements(f: 'add' | 'append'): () => ReferenceObject {
   };
 }
 
-const drawElements =
-  (f: string) =>
-  (draw: CallGeneratorContext): Call =>
-    draw.random() < draw.readRate ? read() : { f, value: draw.value() };
-
 /** Returns the simulation of a model. Call it once per history, because some clients keep state. */
 export function simulationForModel(model: string, hasAppends: boolean): ObjectSimulation {
   switch (model) {
@@ -365,28 +359,19 @@ export function simulationForModel(model: string, hasAppends: boolean): ObjectSi
       return { make: createRegister, draw: drawRegisterCall(functions, 'get') };
     }
     case 'set':
-      return { make: elements('add'), draw: drawElements('add') };
+      return { make: elements('add'), draw: drawContainerCall('add', 'read') };
     case 'append-list':
-      return { make: elements('append'), draw: drawElements('append') };
+      return { make: elements('append'), draw: drawContainerCall('append', 'read') };
     case 'counter':
       return { make: createCounter, draw: drawCounterCall(-3) };
     case 'grow-counter':
       return { make: createCounter, draw: drawCounterCall(0) };
     case 'queue':
-      return {
-        make: containerFactory('enqueue', () => 0),
-        draw: drawContainerCall('enqueue', 'dequeue'),
-      };
+      return container('enqueue', 'dequeue', () => 0);
     case 'stack':
-      return {
-        make: containerFactory('push', ({ length }) => length - 1),
-        draw: drawContainerCall('push', 'pop'),
-      };
+      return container('push', 'pop', (length) => length - 1);
     case 'unordered-queue':
-      return {
-        make: containerFactory('enqueue', ({ length }, turn) => turn() % length),
-        draw: drawContainerCall('enqueue', 'dequeue'),
-      };
+      return container('enqueue', 'dequeue', (length, turn) => turn % length);
     case 'mutex':
       return { make: lockFactory(false, false, false), draw: drawLock() };
     case 'reentrant-mutex':

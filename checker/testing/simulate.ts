@@ -1,13 +1,7 @@
-import { defined } from '../assert.ts';
 import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { corruptHistory } from './corrupt.ts';
-import { mulberry32 } from './generate.ts';
-import {
-  simulationForModel,
-  type CallResponse,
-  type ReferenceObject,
-  type ObjectSimulation,
-} from './objects.ts';
+import { mulberry32, runClients, type ClientCall, type EventContent } from './generate.ts';
+import { simulationForModel, type ObjectSimulation } from './objects.ts';
 
 export interface SimulateOptions {
   readonly seed: number;
@@ -41,137 +35,41 @@ export function simulate(options: SimulateOptions): readonly Operation[] {
   return corruptHistory(operations, options.model, changes, mulberry32(options.seed + 1));
 }
 
-interface PendingCall {
-  readonly f: string;
-  readonly value: Json;
-  readonly process: number;
-  /** The response, once the call has taken effect. */
-  answer: CallResponse | undefined;
-}
-
-/**
- * Simulates clients of a correct object. Each call takes effect at a random point between its
- * invocation and its completion. A crashed call takes effect at any later time, or never. A call
- * that waits for a lock may time out.
- */
+/** Simulates clients of a correct object. */
 export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[] {
-  return new Simulation(options).run();
-}
-
-class Simulation {
-  readonly #options: SimulateOptions;
-  readonly #random: () => number;
-  readonly #kind: ObjectSimulation;
-  readonly #object: ReferenceObject;
-  readonly #events: HistoryEvent[] = [];
-  readonly #pending = new Map<number, PendingCall>();
-  /** Crashed calls that may still take effect. */
-  readonly #crashedCalls: PendingCall[] = [];
-  readonly #processes: number[];
-  readonly #recent: Json[] = [];
-  #invoked = 0;
-  #written = 0;
-
-  constructor(options: SimulateOptions) {
-    this.#options = options;
-    this.#random = mulberry32(options.seed);
-    this.#kind = options.kind ?? simulationForModel(options.model, options.hasAppends ?? false);
-    this.#object = this.#kind.make(options.isCasObserved ?? false);
-    this.#processes = Array.from({ length: options.processes }, (_, i) => i);
-  }
-
-  run(): readonly HistoryEvent[] {
-    const crashRate = this.#options.crashRate ?? 0;
-    while (this.#invoked < this.#options.operations || this.#pending.size > 0) {
-      const slot = this.#below(this.#processes.length);
-      const process = defined(this.#processes[slot], 'a slot');
-      const call = this.#pending.get(process);
-      if (call === undefined) {
-        if (this.#invoked < this.#options.operations) this.#invoke(process);
-      } else if (this.#random() < crashRate / 2) {
-        this.#crash(slot, call);
-      } else if (call.answer !== undefined) {
-        this.#complete(call, call.answer);
-      } else {
-        call.answer = this.#call(call);
-        // A blocked call sometimes times out.
-        if (call.answer === undefined && this.#random() < 0.2) {
-          this.#complete(call, { type: 'fail', value: call.value });
-        }
-      }
-      if (this.#crashedCalls.length > 0 && this.#random() < 0.05) {
-        const [crashed] = this.#crashedCalls.splice(this.#below(this.#crashedCalls.length), 1);
-        if (crashed !== undefined && this.#random() < 0.7) this.#call(crashed);
-      }
-    }
-    return this.#events;
-  }
-
-  #invoke(process: number): void {
-    const { model, readRate, isCasObserved, hasAppends } = this.#options;
-    const isString = model === 'kv' && hasAppends === true;
-    const { f, value } = this.#kind.draw({
-      random: this.#random,
-      values: this.#options.values,
-      below: (bound) => this.#below(bound),
-      value: () => {
-        const { values } = this.#options;
-        const number = values === undefined ? ++this.#written : this.#below(values);
-        const drawn = isString ? `${number} ` : number;
-        if (this.#recent.push(drawn) > 3) this.#recent.shift();
-        return drawn;
-      },
-      recent: () => this.#recent[this.#below(4)] ?? null,
-      readRate: readRate ?? 0.5,
-      isCasObserved: isCasObserved ?? false,
-      hasAppends: hasAppends ?? false,
-      process,
-    });
-    this.#record('invoke', process, f, value);
-    this.#invoked++;
-    this.#pending.set(process, { f, value, process, answer: undefined });
-  }
-
-  #call({ f, value, process }: PendingCall): CallResponse | undefined {
-    return this.#object.call(f, value, process);
-  }
-
-  #complete({ f, process }: PendingCall, { type, value, applied }: CallResponse): void {
-    this.#record(type, process, f, value, applied);
-    this.#pending.delete(process);
-  }
-
-  #crash(slot: number, call: PendingCall): void {
-    const { f, value, process } = call;
-    // Some clients get no response at all, so their invocation has no completion event.
-    if (this.#random() < 0.8) this.#record('info', process, f, value);
-    this.#pending.delete(process);
-    this.#processes[slot] = process + this.#options.processes;
-    if (call.answer === undefined) this.#crashedCalls.push(call);
-  }
-
-  #record(
-    type: HistoryEvent['type'],
-    process: number,
-    f: string,
-    value: Json,
-    applied?: boolean,
-  ): void {
-    const index = this.#events.length;
-    this.#events.push({
-      index,
-      time: index * 1_000_000,
-      type,
-      process,
-      f,
-      value,
-      ...(applied === undefined ? undefined : { applied }),
-    });
-  }
-
-  #below(bound: number): number {
-    return Math.floor(this.#random() * bound);
-  }
+  const { model, values, readRate = 0.5, isCasObserved = false, hasAppends = false } = options;
+  const random = mulberry32(options.seed);
+  const below = (bound: number): number => Math.floor(random() * bound);
+  const kind = options.kind ?? simulationForModel(model, hasAppends);
+  const object = kind.make(isCasObserved);
+  const events: HistoryEvent[] = [];
+  const recentValues: Json[] = [];
+  let written = 0;
+  const drawValue = (): Json => {
+    const number = values === undefined ? ++written : below(values);
+    const drawn = model === 'kv' && hasAppends ? `${number} ` : number;
+    if (recentValues.push(drawn) > 3) recentValues.shift();
+    return drawn;
+  };
+  const recent = (): Json => recentValues[below(4)] ?? null;
+  const context = { random, values, below, recent, readRate, isCasObserved, hasAppends };
+  const record = ({ process, f }: ClientCall, { type, value, applied }: EventContent): void => {
+    const index = events.length;
+    const event = { index, time: index * 1_000_000, type, process, f, value };
+    events.push(applied === undefined ? event : { ...event, applied });
+  };
+  runClients<ClientCall>(options, random, {
+    invoke(process) {
+      const call = { ...kind.draw({ ...context, value: drawValue, process }), process };
+      record(call, { type: 'invoke', value: call.value });
+      return call;
+    },
+    takeEffect(call) {
+      call.answer = object.call(call.f, call.value, call.process);
+    },
+    complete: record,
+  });
+  return events;
 }
 
 /** Converts operations back to events. Failed operations are not included. */

@@ -45,12 +45,9 @@ export function instrumentSources(
   mutants: readonly Mutant[],
   instrument: (source: string, mutants: readonly NumberedMutation[]) => string,
 ): Readonly<Record<string, string>> {
-  const byFile = Object.entries(Object.groupBy(mutants, ({ file }) => file));
+  const byPath = Map.groupBy(mutants, ({ file }) => join(ROOT, file));
   return Object.fromEntries(
-    byFile.map(([file, own = []]) => {
-      const path = join(ROOT, file);
-      return [path, instrument(readFileSync(path, 'utf8'), own)];
-    }),
+    Array.from(byPath, ([path, own]) => [path, instrument(readFileSync(path, 'utf8'), own)]),
   );
 }
 

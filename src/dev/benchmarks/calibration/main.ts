@@ -85,14 +85,8 @@ function startNeighbour(directory: string): Promise<AsyncDisposable> {
   return startProcess(process.execPath, [program], path.join(directory, 'neighbour.log'));
 }
 
-function formatRow({
-  condition,
-  metric,
-  pairs,
-  ratio,
-  scatter,
-  outcomes,
-}: CalibrationResult): string[] {
+function formatRow(result: CalibrationResult): string[] {
+  const { condition, metric, pairs, ratio, scatter, outcomes } = result;
   const shares = [scatter, outcomes.greater, outcomes.less, outcomes.same, outcomes.unknown];
   return [
     condition.planted,

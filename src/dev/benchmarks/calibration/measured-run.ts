@@ -1,12 +1,16 @@
 import { rmSync } from 'node:fs';
+import http from 'node:http';
+import type { HttpRequest } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
 import { readCpuNs } from '../../../lib/processes/group-cpu.ts';
-import { sendPaced } from './paced-load.ts';
 import type { Metric } from './recorded-run.ts';
 import { startRaftSystem } from '../raft/system.ts';
 
-/** The numbers of writes, and their rate. */
-const LOAD = { leadIn: 1000, counted: 300, perSecond: 150 };
+/** The number of writes that are sent in a closed loop to warm up the JIT compiler. */
+const LEAD_IN_WRITES = 1000;
+const LEAD_IN_CONNECTIONS = 16;
+const COUNTED_WRITES = 300;
+const WRITES_PER_SECOND = 150;
 /** Elections are short, because every run starts with one. */
 const SETTINGS = { 'raft.electionTimeout': '600..1200ms' };
 
@@ -30,12 +34,9 @@ export async function measureRun(
   let latencies: readonly number[];
   try {
     await using nodes = await startRaftSystem({ directory, execArgv, settings: SETTINGS });
-    latencies = await sendPaced({
-      url: await nodes.leaderUrl(),
-      requests: nodes.requestsFor('write'),
-      ...LOAD,
-      onMeasuring: () => cpu.push(sumOf(nodes.pids.map(readCpuNs)) / 1000),
-    });
+    latencies = await sendPaced(await nodes.leaderUrl(), nodes.requestsFor('write'), () =>
+      cpu.push(nodes.pids.reduce((ns, pid) => ns + readCpuNs(pid), 0) / 1000),
+    );
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -50,6 +51,57 @@ export async function measureRun(
   };
 }
 
-function sumOf(numbers: readonly number[]): number {
-  return numbers.reduce((sum, one) => sum + one, 0);
+/**
+ * Sends requests one at a time at a fixed rate. autocannon sends each second's requests in a burst,
+ * which the leader would batch, lowering the cost of each.
+ *
+ * @param onMeasuring - called at the start and at the end of the measured interval
+ * @returns the latencies in ms, from each request's due time
+ * @throws if a response is not 200
+ */
+async function sendPaced(
+  url: string,
+  requests: readonly HttpRequest[],
+  onMeasuring: () => void,
+): Promise<readonly number[]> {
+  const agent = new http.Agent({ keepAlive: true });
+  const sendRequest = (i: number): Promise<void> =>
+    send(url, defined(requests[i % requests.length], 'not empty'), agent);
+  try {
+    const leadInOf = async (connection: number): Promise<void> => {
+      for (let i = connection; i < LEAD_IN_WRITES; i += LEAD_IN_CONNECTIONS) await sendRequest(i);
+    };
+    await Promise.all(Array.from({ length: LEAD_IN_CONNECTIONS }, (_, i) => leadInOf(i)));
+    const latencies: number[] = [];
+    onMeasuring();
+    const beginMs = performance.now();
+    for (let i = 0; i < COUNTED_WRITES; i++) {
+      const dueMs = beginMs + (1000 * i) / WRITES_PER_SECOND;
+      const waitMs = dueMs - performance.now();
+      if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
+      await sendRequest(i);
+      latencies.push(performance.now() - dueMs);
+    }
+    onMeasuring();
+    return latencies;
+  } finally {
+    agent.destroy();
+  }
+}
+
+function send(url: string, request: HttpRequest, agent: http.Agent): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const headers = {
+    'content-type': 'application/json',
+    'content-length': request.body?.length ?? 0,
+  };
+  http
+    .request(url + request.path, { method: request.method, agent, headers }, (response) => {
+      response.on('error', reject).on('end', resolve).resume();
+      if (response.statusCode !== 200)
+        reject(new Error(`${url} responded with ${response.statusCode}`));
+    })
+    .on('error', reject)
+    .end(request.body);
+  return promise;
 }

@@ -122,11 +122,8 @@ function summarise(
   const secondsOf = (what: 'readNs' | 'elapsedNs' | 'evidenceNs' | 'verifyNs'): number =>
     median(lines.map((line) => (line[what] ?? (what === 'evidenceNs' ? 0 : NaN)) / 1e9));
   const seconds = median(runs.map((run) => run.seconds));
-  const [readSeconds, evidenceSeconds, verifySeconds] = [
-    secondsOf('readNs'),
-    secondsOf('evidenceNs'),
-    secondsOf('verifyNs'),
-  ];
+  const readSeconds = secondsOf('readNs');
+  const evidenceSeconds = secondsOf('evidenceNs');
   const elapsedSeconds = secondsOf('elapsedNs');
   return {
     row: row.name,
@@ -137,7 +134,7 @@ function summarise(
     readSeconds,
     decideSeconds: elapsedSeconds - evidenceSeconds,
     evidenceSeconds,
-    verifySeconds,
+    verifySeconds: secondsOf('verifyNs'),
     mebibytes: Math.max(...runs.map((run) => run.mebibytes)),
     other:
       others.length === 0

@@ -43,7 +43,7 @@ export class SimulatedRegister implements SimulatedObject {
     this.#lastReturn = new Int32Array(values).fill(-1);
   }
 
-  invoke({ position, isCrashed, isPlanting }: Invocation): PendingCall {
+  invoke({ position, isCrashed, isPlanting }: Invocation): RegisterCall {
     const { casShare = 0 } = this.#options;
     const drawn = this.#random.float();
     const common = { invokedAt: position, output: undefined, isFailed: false, isCrashed };
@@ -52,19 +52,14 @@ export class SimulatedRegister implements SimulatedObject {
     if (drawn >= casShare && drawn < casShare + (1 - casShare) / 2) {
       const planted = this.#plantsLeft > 0 && !isCrashed ? this.#stale(position) : undefined;
       if (planted !== undefined) this.#isPlantPending = true;
-      const read: RegisterCall = { ...base, f: 'read', input: 'null', produces: 0, planted };
-      return read;
+      return { ...base, f: 'read', input: 'null', produces: 0, planted };
     }
     const produces = this.#draw();
     this.#count(produces, isCrashed, 1);
-    if (drawn >= casShare) {
-      const write: RegisterCall = { ...base, f: 'write', input: String(produces), produces };
-      return write;
-    }
+    if (drawn >= casShare) return { ...base, f: 'write', input: String(produces), produces };
     const expects = this.#expected();
     const input = `[${expects === 0 ? 'null' : expects},${produces}]`;
-    const cas: RegisterCall = { ...base, f: 'cas', input, produces, expects };
-    return cas;
+    return { ...base, f: 'cas', input, produces, expects };
   }
 
   apply(call: RegisterCall): boolean {

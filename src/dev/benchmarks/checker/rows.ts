@@ -39,141 +39,91 @@ const register = { object: 'register', keys: 0 } as const;
 const cas5 = { ...register, values: 5, casShare: 1 / 3 } as const;
 const ends = [undefined, 0.99] as const;
 
+/** Builds the templates that differ in their numbers of clients and operations. */
+function bySize(
+  label: string,
+  options: Omit<RowTemplate['options'], 'clients' | 'operations'>,
+  sizes: readonly (Omit<RowTemplate, 'name' | 'options'> & {
+    clients: number;
+    thousands: number;
+  })[],
+): readonly RowTemplate[] {
+  return sizes.map(({ clients, thousands, ...rest }) => ({
+    name: `${label} ${clients} clients ${thousands < K ? `${thousands}k` : `${thousands / K}M`}`,
+    options: { ...options, operations: thousands * K, clients },
+    ...rest,
+  }));
+}
+
+function within(seconds: number, mebibytes = MEBIBYTES): NonNullable<RowTemplate['limit']> {
+  return { seconds, mebibytes };
+}
+
 const TEMPLATES: readonly RowTemplate[] = [
   ...[10, 30, 100].map((clients): RowTemplate => ({
     name: `unique ${clients} clients 1M`,
     options: { ...register, operations: 1000 * K, clients },
     violations: [undefined, 0.1, 0.5, 0.99],
-    limit: { seconds: 1.5, mebibytes: MEBIBYTES },
+    limit: within(1.5),
     porcupine: [Infinity, Infinity, Infinity, Infinity],
   })),
-  {
-    name: 'unique 10 clients 100k',
-    options: { ...register, operations: 100 * K, clients: 10 },
-    violations: ends,
-    porcupine: [Infinity, Infinity],
-  },
-  {
-    name: 'unique 10 clients 10k',
-    options: { ...register, operations: 10 * K, clients: 10 },
-    violations: ends,
-    porcupine: [1.4, 17.5],
-  },
-  {
-    name: 'unique 10 clients 1k',
-    options: { ...register, operations: K, clients: 10 },
-    violations: ends,
-    porcupine: [0.06, 0.25],
-  },
-  {
-    name: 'unique 15 clients 1k',
-    options: { ...register, operations: K, clients: 15 },
-    violations: ends,
-    porcupine: [1.4, 4.8],
-  },
-  {
-    name: 'unique 20 clients 1k',
-    options: { ...register, operations: K, clients: 20 },
-    porcupine: [Infinity, Infinity],
-  },
+  ...bySize('unique', register, [
+    { clients: 10, thousands: 100, violations: ends, porcupine: [Infinity, Infinity] },
+    { clients: 10, thousands: 10, violations: ends, porcupine: [1.4, 17.5] },
+    { clients: 10, thousands: 1, violations: ends, porcupine: [0.06, 0.25] },
+    { clients: 15, thousands: 1, violations: ends, porcupine: [1.4, 4.8] },
+    { clients: 20, thousands: 1, porcupine: [Infinity, Infinity] },
+  ]),
   ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `unique ${100 * crashRate}% crashed 10k`,
     options: { ...register, operations: 10 * K, clients: 10, crashRate },
-    limit: { seconds: 0.5, mebibytes: MEBIBYTES },
+    limit: within(0.5),
     porcupine: crashRate === 0.01 ? [29, Infinity] : [Infinity, Infinity],
   })),
-  {
-    name: 'cas 10 clients 10k',
-    options: { ...cas5, operations: 10 * K, clients: 10 },
-    porcupine: [0.09, 0.85],
-  },
-  {
-    name: 'cas 10 clients 100k',
-    options: { ...cas5, operations: 100 * K, clients: 10 },
-    limit: { seconds: 1, mebibytes: 400 },
-    porcupine: [12.5, Infinity],
-  },
-  {
-    name: 'cas observed 10 clients 100k',
-    options: { ...cas5, operations: 100 * K, clients: 10, isCasObserved: true },
-    limit: { seconds: 1, mebibytes: 400 },
-  },
-  {
-    name: 'cas 20 clients 1k',
-    options: { ...cas5, operations: K, clients: 20 },
-    porcupine: [NaN, 1.2],
-  },
-  {
-    name: 'cas 25 clients 1k',
-    options: { ...cas5, operations: K, clients: 25 },
-    porcupine: [NaN, 2.9],
-  },
-  {
-    name: 'cas 30 clients 1k',
-    options: { ...cas5, operations: K, clients: 30 },
-    limit: { seconds: 1.5, mebibytes: MEBIBYTES },
-    porcupine: [NaN, Infinity],
-  },
+  ...bySize('cas', cas5, [
+    { clients: 10, thousands: 10, porcupine: [0.09, 0.85] },
+    { clients: 10, thousands: 100, limit: within(1, 400), porcupine: [12.5, Infinity] },
+  ]),
+  ...bySize('cas observed', { ...cas5, isCasObserved: true }, [
+    { clients: 10, thousands: 100, limit: within(1, 400) },
+  ]),
+  ...bySize('cas', cas5, [
+    { clients: 20, thousands: 1, porcupine: [NaN, 1.2] },
+    { clients: 25, thousands: 1, porcupine: [NaN, 2.9] },
+    { clients: 30, thousands: 1, limit: within(1.5), porcupine: [NaN, Infinity] },
+  ]),
   ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `cas ${100 * crashRate}% crashed 1k`,
     options: { ...cas5, operations: K, clients: 10, crashRate },
-    limit: { seconds: 1, mebibytes: MEBIBYTES },
+    limit: within(1),
     porcupine: crashRate === 0.01 ? [0.003, 14] : [NaN, NaN],
   })),
   {
     name: 'cas 100 keys x 10k',
     options: { ...cas5, operations: 1000 * K, clients: 10, keys: 100 },
-    limit: { seconds: 3, mebibytes: MEBIBYTES },
+    limit: within(3),
     porcupine: [9.5, NaN],
   },
   ...(['table', 'table of events'] as const).map((layout): RowTemplate => ({
     name: `${layout} 10M`,
     options: { ...register, operations: 10_000 * K, clients: 10, keys: 100, layout },
     violations: [undefined],
-    limit: { seconds: 120, mebibytes: 4 * MEBIBYTES },
+    limit: within(120, 4 * MEBIBYTES),
   })),
-  {
-    name: 'queue 2 clients 1k',
-    options: { object: 'queue', operations: K, clients: 2 },
-    porcupine: [0.01, 7],
-  },
-  {
-    name: 'queue 10 clients 1k',
-    options: { object: 'queue', operations: K, clients: 10 },
-    porcupine: [Infinity, Infinity],
-  },
-  {
-    name: 'queue 10 clients 100k',
-    options: { object: 'queue', operations: 100 * K, clients: 10 },
-    limit: { seconds: 1, mebibytes: MEBIBYTES },
-    porcupine: [Infinity, Infinity],
-  },
-  {
-    name: 'set 10 clients 100k',
-    options: { object: 'set', operations: 100 * K, clients: 10 },
-    limit: { seconds: 1, mebibytes: MEBIBYTES },
-  },
-  {
-    name: 'lock 10 clients 100k',
-    options: { object: 'lock', operations: 100 * K, clients: 10 },
-    limit: { seconds: 1, mebibytes: MEBIBYTES },
-  },
-  {
-    name: 'transactions 30 clients 1M',
-    options: { object: 'transactions', operations: 1000 * K, clients: 30 },
-    limit: { seconds: 10, mebibytes: 2 * MEBIBYTES },
-  },
-  {
-    name: 'transactions 30 clients 10k',
-    options: { object: 'transactions', operations: 10 * K, clients: 30 },
-    limit: { seconds: 0.5, mebibytes: MEBIBYTES },
-  },
-  {
-    name: 'open: cas 30 clients 10k',
-    options: { ...cas5, operations: 10 * K, clients: 30 },
-    porcupine: [Infinity, Infinity],
-    isOpen: true,
-  },
+  ...bySize('queue', { object: 'queue' }, [
+    { clients: 2, thousands: 1, porcupine: [0.01, 7] },
+    { clients: 10, thousands: 1, porcupine: [Infinity, Infinity] },
+    { clients: 10, thousands: 100, limit: within(1), porcupine: [Infinity, Infinity] },
+  ]),
+  ...bySize('set', { object: 'set' }, [{ clients: 10, thousands: 100, limit: within(1) }]),
+  ...bySize('lock', { object: 'lock' }, [{ clients: 10, thousands: 100, limit: within(1) }]),
+  ...bySize('transactions', { object: 'transactions' }, [
+    { clients: 30, thousands: 1000, limit: within(10, 2 * MEBIBYTES) },
+    { clients: 30, thousands: 10, limit: within(0.5) },
+  ]),
+  ...bySize('open: cas', cas5, [
+    { clients: 30, thousands: 10, porcupine: [Infinity, Infinity], isOpen: true },
+  ]),
   ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `open: cas ${100 * crashRate}% crashed 10k`,
     options: { ...cas5, operations: 10 * K, clients: 10, crashRate },

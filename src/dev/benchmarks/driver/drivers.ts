@@ -6,7 +6,7 @@ import { nodeId, type NodeId } from '../../../raft/core/types.ts';
 import { Driver } from '../../../raft/driver/driver.ts';
 import type { Disk, Scheduler } from '../../../raft/driver/ports.ts';
 import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
-import { Timeline } from './timeline.ts';
+import { EventQueue } from '../../../sim/event-queue.ts';
 
 const MS = 1_000_000;
 /** The microtask turns between a disk completion and the driver's reaction to it. */
@@ -32,7 +32,8 @@ export interface DriversOptions {
  * the drivers.
  */
 export class BenchDrivers {
-  readonly timeline: Timeline = new Timeline();
+  readonly #events = new EventQueue();
+  #nowNs = 0;
   readonly #options: DriversOptions;
   readonly #random: Random;
   readonly #ids: readonly NodeId[];
@@ -71,27 +72,27 @@ export class BenchDrivers {
   async work(seconds: number): Promise<void> {
     const random = this.#random.fork('clients');
     const interval = 1e9 / this.#options.operationsPerSecond;
-    const untilNs = this.timeline.nowNs + seconds * 1e9;
+    const untilNs = this.#nowNs + seconds * 1e9;
     const count = (answer: StoreResponse): void => void (this.responses[answer.type] += 1);
     const next = (): void => {
       const driver = defined(this.#drivers.get(random.pick(this.#ids)), 'all are up');
       driver.submit(drawRequest(random), count);
-      if (this.timeline.nowNs + interval < untilNs) {
-        this.timeline.at(this.timeline.nowNs + interval, next);
-      }
+      if (this.#nowNs + interval < untilNs) this.#events.add(this.#nowNs + interval, next);
     };
     next();
     await this.run(seconds * 1e9);
   }
 
   async run(forNs: number): Promise<void> {
-    const untilNs = this.timeline.nowNs + forNs;
-    while (this.timeline.step(untilNs)) {
+    const untilNs = this.#nowNs + forNs;
+    while (this.#events.nextNs <= untilNs) {
+      this.#nowNs = this.#events.nextNs;
+      this.#events.take()();
       if (!this.#hasMicrotasks) continue;
       this.#hasMicrotasks = false;
       await drainMicrotasks();
     }
-    this.timeline.nowNs = untilNs;
+    this.#nowNs = untilNs;
   }
 
   async #start(id: NodeId): Promise<Driver> {
@@ -130,9 +131,7 @@ export class BenchDrivers {
     this.messages += 1;
     this.#options.traffic?.messages.push(bytes);
     const delayNs = this.#random.integer(0.2 * MS, 1 * MS);
-    this.timeline.at(this.timeline.nowNs + delayNs, () =>
-      this.#drivers.get(to)?.receive(from, bytes),
-    );
+    this.#events.add(this.#nowNs + delayNs, () => this.#drivers.get(to)?.receive(from, bytes));
     return true;
   }
 
@@ -140,13 +139,13 @@ export class BenchDrivers {
     let timer = 0;
     let isSetFor = Infinity;
     return {
-      now: () => this.timeline.nowNs,
+      now: () => this.#nowNs,
       wakeAt: (atNs, run) => {
         if (atNs === isSetFor) return;
         isSetFor = atNs;
         const mine = ++timer;
         if (atNs === Infinity) return;
-        this.timeline.at(atNs, () => {
+        this.#events.add(Math.max(atNs, this.#nowNs), () => {
           if (mine !== timer) return;
           isSetFor = Infinity;
           run();
@@ -154,7 +153,7 @@ export class BenchDrivers {
       },
       soon: (run) => {
         this.turns += 1;
-        this.timeline.at(this.timeline.nowNs, run);
+        this.#events.add(this.#nowNs, run);
       },
     };
   }
@@ -164,7 +163,7 @@ export class BenchDrivers {
     const random = this.#random.fork(`disk/${id}`);
     const later = (): Promise<void> => {
       const { promise, resolve } = Promise.withResolvers<void>();
-      this.timeline.at(this.timeline.nowNs + random.integer(0.5 * MS, 2 * MS), () => {
+      this.#events.add(this.#nowNs + random.integer(0.5 * MS, 2 * MS), () => {
         this.#hasMicrotasks = true;
         resolve();
       });

@@ -1,9 +1,20 @@
 // Measures the CPU cost of a Raft driver: npm run bench:driver [-- --seconds N] [--nodes N]
 // [--rounds N]
 import { parseArgs } from 'node:util';
+import { formatTable } from '../../../report/text/table.ts';
 import { median } from '../checker/measure.ts';
 import { BenchDrivers, type Traffic } from './drivers.ts';
-import { buildStages } from './stages.ts';
+import { crc32c } from '../../../lib/crc32c.ts';
+import { decodeStamped, encodeStamped } from '../../../raft/kv/stamped-command.ts';
+import { StateMachine } from '../../../raft/kv/state-machine.ts';
+import {
+  decodePeerMessage,
+  encodePeerMessage,
+  type PeerMessage,
+} from '../../../raft/driver/peer-message.ts';
+import { encodeBatch } from '../../../raft/driver/wal-segments.ts';
+
+const BATCH_HEADER_BYTES = 26;
 
 const { values } = parseArgs({
   options: {
@@ -35,8 +46,28 @@ async function measureWhole(): Promise<{ readonly ns: number; readonly drivers: 
   return { ns: cpuNs() - before, drivers };
 }
 
-function printRow(name: string, value: number, unit: string): void {
-  process.stdout.write(`${name.padEnd(34)} ${String(Math.round(value)).padStart(9)} ${unit}\n`);
+const rows: string[][] = [];
+
+function addRow(name: string, value: number, unit = ''): void {
+  rows.push([name, String(Math.round(value)), unit]);
+}
+
+/** Measures one processing stage of the driver over all of its inputs from a recorded run. */
+function measureStage<T>(name: string, inputs: readonly T[], handle: (input: T) => unknown): void {
+  const times: number[] = [];
+  for (let round = 0; round < 12; round++) {
+    const before = cpuNs();
+    for (const input of inputs) handle(input);
+    times.push(cpuNs() - before);
+  }
+  addRow(name, median(times.slice(2)) / inputs.length, 'ns');
+}
+
+function extractCommands(peerMessage: PeerMessage): readonly Uint8Array[] {
+  if (peerMessage.type !== 'raft' || peerMessage.message.type !== 'append-entries') return [];
+  return peerMessage.message.entries
+    .filter(({ kind }) => kind === 'command')
+    .map(({ data }) => data);
 }
 
 // The first round warms up the JIT compiler.
@@ -47,25 +78,30 @@ const ns = median(measured.map((run) => run.ns));
 const last = measured.at(-1)?.drivers;
 if (last === undefined) throw new Error('--rounds must be at least 1');
 const operations = last.responses.ok + last.responses.refused + last.responses.unknown;
-printRow('operations', operations, '');
-printRow('  successful', last.responses.ok, '');
-printRow('driver turns', last.turns, '');
-printRow('messages', last.messages, '');
-printRow('syncs', last.syncs, '');
-printRow('simulated seconds per CPU second', (given.seconds * 1e9) / ns, '');
-printRow('an operation', ns / operations, 'ns');
-printRow('a turn', ns / last.turns, 'ns');
+addRow('operations', operations);
+addRow('  successful', last.responses.ok);
+addRow('driver turns', last.turns);
+addRow('messages', last.messages);
+addRow('syncs', last.syncs);
+addRow('simulated seconds per CPU second', (given.seconds * 1e9) / ns);
+addRow('an operation', ns / operations, 'ns');
+addRow('a turn', ns / last.turns, 'ns');
 
 const traffic: Traffic = { messages: [], batches: [] };
 const recorded = new BenchDrivers({ ...given, traffic });
 await recorded.start();
 await recorded.work(Math.min(given.seconds, 60));
-for (const { name, count, run } of buildStages(traffic)) {
-  const times: number[] = [];
-  for (let round = 0; round < 12; round++) {
-    const before = cpuNs();
-    run();
-    times.push(cpuNs() - before);
-  }
-  printRow(name, median(times.slice(2)) / count, 'ns');
-}
+const decoded = traffic.messages.map(decodePeerMessage);
+const payloads = traffic.batches.map((bytes) => bytes.subarray(BATCH_HEADER_BYTES));
+const commands = decoded.flatMap(extractCommands);
+const machine = new StateMachine();
+let index = 0;
+measureStage('decode a message', traffic.messages, decodePeerMessage);
+measureStage('encode a message', decoded, encodePeerMessage);
+measureStage('frame a WAL batch', payloads, (bytes) => encodeBatch(1, (out) => out.raw(bytes)));
+measureStage('checksum of a WAL batch', payloads, (payload) => crc32c(payload));
+measureStage('encode a command', commands.map(decodeStamped), encodeStamped);
+measureStage('decode and apply a command', commands, (data) =>
+  machine.apply({ index: ++index, data }),
+);
+process.stdout.write(`${formatTable(rows, { alignRight: (column) => column === 1 }).join('\n')}\n`);

@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { formatTable } from '../../../report/text/table.ts';
 import { testGreater } from '../rank-test.ts';
 import { bringUp, endOnSignals, RESULTS } from './bring-up.ts';
 import { killLeader, transferLeader } from './failover.ts';
@@ -88,12 +89,11 @@ async function measure(
   return taken;
 }
 
-function row(name: string, measured: readonly number[]): string {
+function row(name: string, measured: readonly number[]): string[] {
   const sorted = measured.toSorted((a, b) => a - b);
   const at = (q: number): string =>
     (sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? NaN).toFixed(1);
-  const cells = [String(sorted.length), at(0), at(0.5), at(0.9), at(1)];
-  return name.padEnd(44) + cells.map((cell) => cell.padStart(9)).join('');
+  return [name, String(sorted.length), at(0), at(0.5), at(0.9), at(1)];
 }
 
 endOnSignals();
@@ -104,14 +104,15 @@ const [ours, theirs] = [...taken.values()];
 if (ours === undefined) throw new Error('our nodes were measured');
 
 print('heartbeat 100 ms; election timeout 1000..2000 ms, as etcd draws it from 1000 ms\n');
-print(' '.repeat(44) + ['n', 'min', 'median', 'p90', 'max'].map((h) => h.padStart(9)).join(''));
+const rows = [['', 'n', 'min', 'median', 'p90', 'max']];
 for (const [nodes, { kills: killed, transfers: handed, calm, refused }] of taken) {
-  print(row(`${nodes.name}: without a leader after kill -9, ms`, killed));
-  if (refused.length > 0) print(`${nodes.name}: ${refused.length} transfers failed`);
+  rows.push(row(`${nodes.name}: without a leader after kill -9, ms`, killed));
+  if (refused.length > 0) rows.push([`${nodes.name}: ${refused.length} transfers failed`]);
   if (handed.length === 0) continue;
-  print(row(`${nodes.name}: gap in writes in a transfer, ms`, handed));
-  print(row(`${nodes.name}: longest gap before it, ms`, calm));
+  rows.push(row(`${nodes.name}: gap in writes in a transfer, ms`, handed));
+  rows.push(row(`${nodes.name}: longest gap before it, ms`, calm));
 }
+print(formatTable(rows, { alignRight: (column) => column > 0 }).join('\n'));
 const isEnough = ours.kills.length > 0 && theirs !== undefined && theirs.kills.length > 0;
 const test = isEnough ? testGreater(ours.kills, theirs.kills) : undefined;
 const isLonger = test !== undefined && test.pValue < SIGNIFICANCE_LEVEL;

@@ -63,10 +63,8 @@ export function aggregateRepetitions(
 ): CombinationFigures {
   const quiet = repetitions.filter(isQuiet);
   const counted = quiet.length > 0 ? quiet : repetitions;
-  const toEtcd = (field: 'requestsPerSecond' | 'p99Ms'): Spread | undefined =>
-    computeSpread(
-      counted.flatMap(({ gong, etcd }) => (etcd === undefined ? [] : gong[field] / etcd[field])),
-    );
+  const ratio = (to: keyof Repetition, field: 'requestsPerSecond' | 'p99Ms'): Spread | undefined =>
+    computeSpread(counted.flatMap((one) => (one[to] ? one.gong[field] / one[to][field] : [])));
   const etcds = counted.flatMap(({ etcd }) => etcd ?? []);
   const others = counted.flatMap(({ other }) => other ?? []);
   return {
@@ -77,16 +75,10 @@ export function aggregateRepetitions(
     etcd: etcds.length === 0 ? undefined : medianMeasurement(etcds),
     other: others.length === 0 ? undefined : medianMeasurement(others),
     bare: medianMeasurement(counted.map(({ bare }) => bare)),
-    throughputToEtcd: toEtcd('requestsPerSecond'),
-    p99ToEtcd: toEtcd('p99Ms'),
-    throughputToOther: computeSpread(
-      counted.flatMap(({ gong, other }) =>
-        other === undefined ? [] : gong.requestsPerSecond / other.requestsPerSecond,
-      ),
-    ),
-    throughputToBare: computeSpread(
-      counted.map(({ gong, bare }) => gong.requestsPerSecond / bare.requestsPerSecond),
-    ),
+    throughputToEtcd: ratio('etcd', 'requestsPerSecond'),
+    p99ToEtcd: ratio('etcd', 'p99Ms'),
+    throughputToOther: ratio('other', 'requestsPerSecond'),
+    throughputToBare: ratio('bare', 'requestsPerSecond'),
   };
 }
 

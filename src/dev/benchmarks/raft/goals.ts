@@ -11,7 +11,7 @@ export interface Goal {
 
 interface TargetRatios {
   readonly throughput: number;
-  readonly p99: number | undefined;
+  readonly p99: number;
 }
 
 /** The targets for writes, as ratios to etcd, by number of connections. */
@@ -40,7 +40,11 @@ const SAME_COMMIT_RATIO = 0.95;
 
 /** Evaluates the goals that apply to this combination. */
 export function evaluateGoals(figures: CombinationFigures): readonly Goal[] {
-  return [...evaluateOperationGoals(figures), ...againstOther(figures)];
+  const { operation, connections } = figures.combination;
+  return [...evaluateOperationGoals(figures), ...againstOther(figures)].map((goal) => ({
+    ...goal,
+    text: `${operation}s at ${connections}: ${goal.text}`,
+  }));
 }
 
 function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
@@ -60,23 +64,19 @@ function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
   }
 }
 
-function formatCombination({ combination }: CombinationFigures): string {
-  return `${combination.operation}s at ${combination.connections}`;
-}
-
 function againstEtcd(figures: CombinationFigures, wanted: TargetRatios | undefined): Goal[] {
   const { throughputToEtcd, p99ToEtcd } = figures;
   if (wanted === undefined || throughputToEtcd === undefined) return [];
   const goals: Goal[] = [
     {
-      text: `${formatCombination(figures)}: ${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`,
+      text: `${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`,
       isRequired: false,
       isMet: throughputToEtcd.median >= wanted.throughput,
     },
   ];
-  if (wanted.p99 === undefined || p99ToEtcd === undefined) return goals;
+  if (p99ToEtcd === undefined) return goals;
   goals.push({
-    text: `${formatCombination(figures)}: p99 ${p99ToEtcd.median.toFixed(2)} of etcd's, at most ${wanted.p99}`,
+    text: `p99 ${p99ToEtcd.median.toFixed(2)} of etcd's, at most ${wanted.p99}`,
     isRequired: false,
     isMet: p99ToEtcd.median <= wanted.p99,
   });
@@ -92,37 +92,22 @@ function againstCeiling(figures: CombinationFigures, wanted: number): Goal[] {
   const { throughputToBare, combination } = figures;
   if (throughputToBare === undefined || combination.connections !== BATCHING.connections) return [];
   const share = throughputToBare.median;
-  return [
-    {
-      text: `${formatCombination(figures)}: ${formatPercent(share, 0)} of the ceiling, at least ${formatPercent(wanted, 0)}`,
-      isRequired: true,
-      isMet: share >= wanted,
-    },
-  ];
+  const text = `${formatPercent(share, 0)} of the ceiling, at least ${formatPercent(wanted, 0)}`;
+  return [{ text, isRequired: true, isMet: share >= wanted }];
 }
 
 function againstOther(figures: CombinationFigures): Goal[] {
   const ratio = figures.throughputToOther?.median;
   if (ratio === undefined) return [];
-  return [
-    {
-      text: `${formatCombination(figures)}: ${ratio.toFixed(2)} of the other Gong's throughput, at least ${SAME_COMMIT_RATIO}`,
-      isRequired: true,
-      isMet: ratio >= SAME_COMMIT_RATIO,
-    },
-  ];
+  const text = `${ratio.toFixed(2)} of the other Gong's throughput, at least ${SAME_COMMIT_RATIO}`;
+  return [{ text, isRequired: true, isMet: ratio >= SAME_COMMIT_RATIO }];
 }
 
 function evaluateBatching(figures: CombinationFigures): Goal[] {
   if (!hasRequiredGoal(figures.combination)) return [];
   const { requestsPerSync = 0 } = figures.gong;
-  return [
-    {
-      text: `${formatCombination(figures)}: ${requestsPerSync.toFixed(1)} writes per fsync, at least ${BATCHING.writesPerSync}`,
-      isRequired: true,
-      isMet: requestsPerSync >= BATCHING.writesPerSync,
-    },
-  ];
+  const text = `${requestsPerSync.toFixed(1)} writes per fsync, at least ${BATCHING.writesPerSync}`;
+  return [{ text, isRequired: true, isMet: requestsPerSync >= BATCHING.writesPerSync }];
 }
 
 function evaluateStaleReads(figures: CombinationFigures): Goal[] {
@@ -131,15 +116,9 @@ function evaluateStaleReads(figures: CombinationFigures): Goal[] {
   const ceiling = `${formatPercent(throughputToBare.median, 0)} of the ceiling`;
   const ratio =
     throughputToEtcd === undefined ? '' : `${throughputToEtcd.median.toFixed(2)} × etcd's and `;
-  return [
-    {
-      text:
-        `${formatCombination(figures)}: ${ratio}${ceiling}; wanted ${STALE_READS.throughput} × ` +
-        `or ${100 * STALE_READS.ofCeiling} %`,
-      isRequired: false,
-      isMet:
-        (throughputToEtcd?.median ?? 0) >= STALE_READS.throughput ||
-        throughputToBare.median >= STALE_READS.ofCeiling,
-    },
-  ];
+  const { throughput, ofCeiling } = STALE_READS;
+  const text = `${ratio}${ceiling}; wanted ${throughput} × or ${100 * ofCeiling} %`;
+  const isMet =
+    (throughputToEtcd?.median ?? 0) >= throughput || throughputToBare.median >= ofCeiling;
+  return [{ text, isRequired: false, isMet }];
 }

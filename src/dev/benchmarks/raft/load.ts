@@ -42,17 +42,11 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   let before = readClocks(system);
   let after = before;
   let syncedMs = 0;
-  const {
-    latency,
-    seconds,
-    completed: count,
-    counts,
-    leadIn,
-  } = await loadByHttp({
+  const { latency, seconds, completed, counts, leadIn } = await loadByHttp({
     url: await system.leaderUrl(),
     connections,
     requestsOf: (connection) =>
-      isDivided ? selectShare(requests, connection, connections) : requests,
+      isDivided ? requests.filter((_, i) => i % connections === connection) : requests,
     leadInMs,
     measuredMs,
     async begin() {
@@ -68,32 +62,23 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   const serverSeconds = after.server - before.server;
   const generatorSeconds = after.generator - before.generator;
   const others = after.machine - before.machine - serverSeconds - generatorSeconds;
-  const synced = countSyncs(syncsBefore, syncsAfter);
+  const synced =
+    syncsBefore === undefined || syncsAfter === undefined ? 0 : syncsAfter - syncsBefore;
   return {
-    requestsPerSecond: count / seconds,
+    requestsPerSecond: completed / seconds,
     p50Ms: latency.quantileNs(0.5) / 1e6,
     p99Ms: latency.quantileNs(0.99) / 1e6,
-    serverMicroseconds: (serverSeconds / count) * 1e6,
-    generatorMicroseconds: (generatorSeconds / count) * 1e6,
+    serverMicroseconds: (serverSeconds / completed) * 1e6,
+    generatorMicroseconds: (generatorSeconds / completed) * 1e6,
     othersCores: Math.max(0, others / seconds),
     // The second fsync count is read slightly after the interval, so the requests are scaled to
     // match.
-    requestsPerSync:
-      synced === undefined ? undefined : (count * (syncedMs / 1000 / seconds)) / synced,
+    requestsPerSync: synced > 0 ? (completed * (syncedMs / 1000 / seconds)) / synced : undefined,
     failures: counts.failed + counts.unanswered + leadIn.failed + leadIn.unanswered,
   };
 }
 
-function selectShare<T>(all: readonly T[], connection: number, connections: number): readonly T[] {
-  return all.filter((_, i) => i % connections === connection);
-}
-
-function readClocks(system: System): {
-  readonly atMs: number;
-  readonly server: number;
-  readonly generator: number;
-  readonly machine: number;
-} {
+function readClocks(system: System): Record<'atMs' | 'server' | 'generator' | 'machine', number> {
   const { user, system: kernel } = process.cpuUsage();
   return {
     atMs: performance.now(),
@@ -101,10 +86,4 @@ function readClocks(system: System): {
     generator: (user + kernel) / 1e6,
     machine: cpuSecondsOfMachine(),
   };
-}
-
-function countSyncs(before: number | undefined, after: number | undefined): number | undefined {
-  return before === undefined || after === undefined || after <= before
-    ? undefined
-    : after - before;
 }

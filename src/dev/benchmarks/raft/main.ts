@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { startBareSystem } from './bare-system.ts';
+import { startCeiling } from '../../../experiments/bench/load/ceiling.ts';
 import { bringUp, endOnSignals, etcdVersion, RESULTS } from './bring-up.ts';
 import {
   type LoadCombination,
@@ -15,7 +15,7 @@ import {
 import { evaluateGoals, hasRequiredGoal } from './goals.ts';
 import { measureLoad } from './load.ts';
 import { measureRounds, type Systems } from './rounds.ts';
-import { GATEWAY_NOTE, formatTableHead, formatTableRows } from './table.ts';
+import { GATEWAY_NOTE, formatTableRows } from './table.ts';
 import { type Operation, OPERATIONS, type System } from './system.ts';
 import { claimPorts } from '../../../clusters/local/ports.ts';
 import { defined } from '../../../lib/assert.ts';
@@ -90,7 +90,7 @@ if (values.against !== undefined && !existsSync(path.join(values.against, 'node_
 }
 
 /** Writes every key, and returns a node's responses for the bare server to repeat. */
-async function fill(gong: System): Promise<{ readonly write: string; readonly read: string }> {
+async function fill(gong: System): Promise<Record<'GET' | 'PUT', string>> {
   const url = await gong.leaderUrl();
   let write = '';
   for (const { method, path: at, body } of gong.requestsFor('write')) {
@@ -99,7 +99,7 @@ async function fill(gong: System): Promise<{ readonly write: string; readonly re
     ).text();
   }
   const [read] = gong.requestsFor('linearizable read');
-  return { write, read: await (await fetch(`${url}${read?.path}`)).text() };
+  return { GET: await (await fetch(`${url}${read?.path}`)).text(), PUT: write };
 }
 
 /** Warms up the JIT compilers, and writes etcd's keys. */
@@ -117,16 +117,23 @@ async function measure(): Promise<readonly CombinationFigures[]> {
   await using clusters = await bringUp({
     log: print,
     against: values.against,
-    ...(values.profile ? { execArgv: ['--cpu-prof', `--cpu-prof-dir=${PROFILES}`] } : {}),
+    execArgv: values.profile ? ['--cpu-prof', `--cpu-prof-dir=${PROFILES}`] : [],
   });
   const { gong, etcd, other } = clusters;
   await using claimed = await claimPorts(1);
-  await using bare = await startBareSystem({
+  // A bare server that returns a node's responses is the upper bound for this machine.
+  await using server = await startCeiling({
     directory: clusters.directory,
     port: defined(claimed.ports[0], 'one port was claimed'),
-    requestsFor: (operation) => gong.requestsFor(operation),
-    responses: await fill(gong),
+    answers: await fill(gong),
   });
+  const bare: System = {
+    name: 'bare node:http',
+    leaderUrl: async () => server.url,
+    requestsFor: (operation) => gong.requestsFor(operation),
+    pids: [server.pid],
+    syncs: async () => undefined,
+  };
   const systems = { gong, etcd, other, bare };
   await warmUp(systems);
   const found = await measureRounds(systems, {
@@ -160,18 +167,13 @@ function save(found: Awaited<ReturnType<typeof measureRounds>>): void {
     ...aggregateRepetitions(cell, list),
     repetitions: list,
   }));
-  const text = JSON.stringify(
-    { machine, versions, seconds, note: GATEWAY_NOTE, measured },
-    null,
-    1,
-  );
-  writeFileSync(values.json, `${text}\n`);
+  const result = { machine, versions, seconds, note: GATEWAY_NOTE, measured };
+  writeFileSync(values.json, `${JSON.stringify(result, null, 1)}\n`);
 }
 
 endOnSignals();
 const all = await measure();
-print(formatTableHead());
-for (const figures of all) print(formatTableRows(figures));
+print(formatTableRows(...all));
 print(`\n${GATEWAY_NOTE}`);
 print('The ceiling is a bare node:http server that returns the same bodies under the same load.');
 if (all.some(({ quiet }) => quiet === 0)) {

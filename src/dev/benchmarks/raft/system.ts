@@ -11,7 +11,7 @@ export const OPERATIONS = ['write', 'linearizable read', 'stale read'] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
 /** A running store under measurement. */
-export interface System extends AsyncDisposable {
+export interface System {
   readonly name: string;
   readonly pids: readonly number[];
   /** Looks up the current leader, which receives the load. */
@@ -22,7 +22,7 @@ export interface System extends AsyncDisposable {
   syncs(): Promise<number | undefined>;
 }
 
-export interface ClusterSystem extends System {
+export interface ClusterSystem extends System, AsyncDisposable {
   readonly nodes: Nodes;
 }
 

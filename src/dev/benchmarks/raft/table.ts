@@ -1,3 +1,4 @@
+import { formatTable } from '../../../report/text/table.ts';
 import type { CombinationFigures, Spread } from './figures.ts';
 import type { Measurement } from './load.ts';
 
@@ -5,39 +6,21 @@ import type { Measurement } from './load.ts';
 export const GATEWAY_NOTE =
   "Ratios are to etcd's JSON gateway: etcd's own gRPC clients are up to 2.2 × faster than it.";
 
-const COLUMNS = [
-  ['operation', 18],
-  ['conns', 6],
-  ['system', 16],
-  ['req/s', 8],
-  ['p50 ms', 8],
-  ['p99 ms', 8],
-  ['server µs', 10],
-  ['client µs', 10],
-  ['per fsync', 10],
-  ['throughput', 20],
-  ['p99', 20],
-] as const;
+const FIGURES = ['req/s', 'p50 ms', 'p99 ms', 'server µs', 'client µs', 'per fsync'];
+const COLUMNS = ['operation', 'conns', 'system', ...FIGURES];
+const HEAD = [
+  [...COLUMNS.map(() => ''), "of etcd's", "of etcd's"],
+  [...COLUMNS, 'throughput', 'p99'],
+];
 
-function line(cells: readonly string[]): string {
-  return cells
-    .map((cell, i) => {
-      const width = COLUMNS[i]?.[1] ?? 0;
-      return i < 3 ? cell.padEnd(width) : cell.padStart(width);
-    })
-    .join(' ')
-    .trimEnd();
+/** Formats the head and the rows of these combinations. */
+export function formatTableRows(...all: readonly CombinationFigures[]): string {
+  const rows = [...HEAD, ...all.flatMap(buildRows)];
+  return formatTable(rows, { alignRight: (column) => column > 2 }).join('\n');
 }
 
-export function formatTableHead(): string {
-  const above = COLUMNS.map(([name]) =>
-    name === 'throughput' || name === 'p99' ? "of etcd's" : '',
-  );
-  return `${line(above)}\n${line(COLUMNS.map(([name]) => name))}`;
-}
-
-/** Formats one line for each system, and marks a disturbed combination with `*`. */
-export function formatTableRows(figures: CombinationFigures): string {
+/** Builds one row for each system, and marks a disturbed combination with `*`. */
+function buildRows(figures: CombinationFigures): string[][] {
   const { combination, gong, etcd, other, bare, throughputToEtcd, p99ToEtcd } = figures;
   const { throughputToBare, throughputToOther } = figures;
   const mark = figures.quiet === 0 ? ' *' : '';
@@ -51,20 +34,13 @@ export function formatTableRows(figures: CombinationFigures): string {
       formatSpread(throughputToEtcd),
       formatSpread(p99ToEtcd),
     ],
-    ...(etcd === undefined ? [] : [['', '', ...formatColumns('etcd', etcd)]]),
-    ...(other === undefined
-      ? []
-      : [
-          [
-            '',
-            '',
-            ...formatColumns('other gong', other),
-            `${formatSpread(throughputToOther)} of it`,
-          ],
-        ]),
-    ['', '', ...formatColumns('bare node:http', bare), share],
   ];
-  return rows.map(line).join('\n');
+  if (etcd !== undefined) rows.push(['', '', ...formatColumns('etcd', etcd)]);
+  if (other !== undefined) {
+    const ratio = `${formatSpread(throughputToOther)} of it`;
+    rows.push(['', '', ...formatColumns('other gong', other), ratio]);
+  }
+  return [...rows, ['', '', ...formatColumns('bare node:http', bare), share]];
 }
 
 function formatColumns(name: string, measured: Measurement): string[] {

@@ -2,12 +2,7 @@
 // --json]
 import { parseArgs } from 'node:util';
 import { SECOND } from '../../../lib/duration.ts';
-import {
-  measureSize,
-  measureThreads,
-  type ClusterSizeCost,
-  type ThreadSpeedup,
-} from './measure.ts';
+import { measureSize, measureThreads, type ClusterSizeCost } from './measure.ts';
 
 const { values } = parseArgs({
   options: {
@@ -55,7 +50,7 @@ for (const nodes of sizes) {
     1e9 / row.eventsPerCpu,
   ]);
 }
-const threads: ThreadSpeedup = await measureThreads({
+const threads = await measureThreads({
   nodes: THREADS_NODES,
   // Twice as many seeds keep both threads busy until near the end.
   seeds: Array.from({ length: 2 * seedCount }, (_, i) => String(i + 1)),

@@ -153,9 +153,5 @@ function randomRange(bytes: Uint8Array, random: () => number): readonly [number,
 }
 
 function splice(bytes: Uint8Array, from: number, to: number, by: Uint8Array): Uint8Array {
-  const result = new Uint8Array(bytes.length - (to - from) + by.length);
-  result.set(bytes.subarray(0, from));
-  result.set(by, from);
-  result.set(bytes.subarray(to), from + by.length);
-  return result;
+  return new Uint8Array(Buffer.concat([bytes.subarray(0, from), by, bytes.subarray(to)]));
 }

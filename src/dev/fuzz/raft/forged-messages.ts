@@ -86,28 +86,18 @@ interface EntryDraft {
   readonly session: boolean;
 }
 
-const entryDraft: fc.Arbitrary<EntryDraft> = fc.oneof(
-  fc.record({
-    kind: fc.constant('command' as const),
-    data: command,
-    termDelta: fc.nat({ max: 1 }),
-    session: flag,
-  }),
-  fc.record({
-    kind: fc.constant('noop' as const),
-    data: fc.uint8Array({ maxLength: 2 }),
-    termDelta: fc.nat({ max: 1 }),
-    session: flag,
-  }),
-  fc.record({
-    kind: fc.constant('configuration' as const),
-    data: fc.oneof(
-      { weight: 4, arbitrary: configuration.map(encodeConfiguration) },
-      fc.uint8Array({ maxLength: 8 }),
-    ),
-    termDelta: fc.nat({ max: 1 }),
-    session: flag,
-  }),
+function draft(kind: EntryKind, data: fc.Arbitrary<Uint8Array>): fc.Arbitrary<EntryDraft> {
+  return fc.record({ kind: fc.constant(kind), data, termDelta: fc.nat({ max: 1 }), session: flag });
+}
+
+const configurationData = fc.oneof(
+  { weight: 4, arbitrary: configuration.map(encodeConfiguration) },
+  fc.uint8Array({ maxLength: 8 }),
+);
+const entryDraft = fc.oneof(
+  draft('command', command),
+  draft('noop', fc.uint8Array({ maxLength: 2 })),
+  draft('configuration', configurationData),
 );
 
 function entriesOf(drafts: readonly EntryDraft[], prev: LogPosition): Entry[] {
@@ -130,8 +120,8 @@ const position = fc
   }));
 
 function raft(
-  make: (known: ReceiverState, at: Term) => Message,
   at: NumberFromState,
+  make: (known: ReceiverState, at: Term) => Message,
 ): ForgedMessage {
   return (known) => ({ type: 'raft', message: make(known, term(at(known))) });
 }
@@ -145,48 +135,41 @@ const index = nearIndex.map(
 const appendEntries = fc
   .tuple(nearTerm, position, index, near('term'), fc.array(entryDraft, { maxLength: 6 }))
   .map(([at, prev, leaderCommit, round, drafts]) =>
-    raft(
-      (known, own) => ({
-        type: 'append-entries',
-        term: own,
-        prev: prev(known),
-        leaderCommit: leaderCommit(known),
-        round: round(known),
-        entries: entriesOf(drafts, prev(known)),
-      }),
-      at,
-    ),
+    raft(at, (known, own) => ({
+      type: 'append-entries',
+      term: own,
+      prev: prev(known),
+      leaderCommit: leaderCommit(known),
+      round: round(known),
+      entries: entriesOf(drafts, prev(known)),
+    })),
   );
 
 const responses = fc
   .tuple(nearTerm, flag, flag, near('term'), index, position)
   .chain(([at, one, other, round, indexOf, hint]) =>
     fc.constantFrom(
-      raft(
-        (_known, own) => ({ type: 'vote-response', term: own, preVote: one, granted: other }),
-        at,
-      ),
-      raft(
-        (known, own) => ({
-          type: 'append-response',
-          term: own,
-          round: round(known),
-          result: one
-            ? { success: true, matchIndex: indexOf(known) }
-            : { success: false, prevIndex: indexOf(known), hint: hint(known) },
-        }),
-        at,
-      ),
-      raft(
-        (known, own) => ({
-          type: 'snapshot-response',
-          term: own,
-          last: hint(known),
-          nextOffset: round(known),
-          isDamaged: other,
-        }),
-        at,
-      ),
+      raft(at, (_known, own) => ({
+        type: 'vote-response',
+        term: own,
+        preVote: one,
+        granted: other,
+      })),
+      raft(at, (known, own) => ({
+        type: 'append-response',
+        term: own,
+        round: round(known),
+        result: one
+          ? { success: true, matchIndex: indexOf(known) }
+          : { success: false, prevIndex: indexOf(known), hint: hint(known) },
+      })),
+      raft(at, (known, own) => ({
+        type: 'snapshot-response',
+        term: own,
+        last: hint(known),
+        nextOffset: round(known),
+        isDamaged: other,
+      })),
     ),
   );
 
@@ -194,40 +177,31 @@ const peerRequests = fc
   .tuple(nearTerm, flag, flag, position, configuration, far, fc.uint8Array({ maxLength: 40 }))
   .chain(([at, one, other, positionOf, members, offsetOf, data]) =>
     fc.constantFrom(
-      raft(
-        (known, own) => ({
-          type: 'request-vote',
-          term: own,
-          preVote: one,
-          lastLog: positionOf(known),
-          ...(other ? { transfer: true } : {}),
-        }),
-        at,
-      ),
-      raft((_known, own) => ({ type: 'timeout-now', term: own }), at),
-      raft((_known, own) => ({ type: 'read-index', term: own, ask: offsetOf, lease: one }), at),
-      raft(
-        (known, own) => ({
-          type: 'read-index-response',
-          term: own,
-          ask: offsetOf,
-          readIndex: one ? positionOf(known).index : undefined,
-          lease: other,
-        }),
-        at,
-      ),
-      raft(
-        (known, own) => ({
-          type: 'install-snapshot',
-          term: own,
-          last: positionOf(known),
-          configuration: members,
-          offset: offsetOf,
-          data,
-          done: one,
-        }),
-        at,
-      ),
+      raft(at, (known, own) => ({
+        type: 'request-vote',
+        term: own,
+        preVote: one,
+        lastLog: positionOf(known),
+        ...(other ? { transfer: true } : {}),
+      })),
+      raft(at, (_known, own) => ({ type: 'timeout-now', term: own })),
+      raft(at, (_known, own) => ({ type: 'read-index', term: own, ask: offsetOf, lease: one })),
+      raft(at, (known, own) => ({
+        type: 'read-index-response',
+        term: own,
+        ask: offsetOf,
+        readIndex: one ? positionOf(known).index : undefined,
+        lease: other,
+      })),
+      raft(at, (known, own) => ({
+        type: 'install-snapshot',
+        term: own,
+        last: positionOf(known),
+        configuration: members,
+        offset: offsetOf,
+        data,
+        done: one,
+      })),
     ),
   );
 
@@ -252,7 +226,7 @@ const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
     fc.oneof({ weight: 4, arbitrary: fc.constant(true) }, fc.constant(false)),
   )
   .map(([at, positionOf, members, rows, isWhole]) =>
-    raft((known, own) => {
+    raft(at, (known, own) => {
       const last = positionOf(known);
       const writer = new SnapshotWriter();
       const chunks = [writer.head({ clusterId: 'test', last, configuration: members })];
@@ -269,7 +243,7 @@ const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
         data: bytes.subarray(offset),
         done: true,
       };
-    }, at),
+    }),
   );
 
 const request: fc.Arbitrary<Request> = fc.oneof(

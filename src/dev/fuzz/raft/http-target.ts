@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { sendOnNewConnection } from './connection.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { concatBytes, mutate, mutations } from './mutation.ts';
-import { type FuzzTarget, Tally } from './target.ts';
+import type { FuzzTarget } from './target.ts';
 
 const CONNECTIONS = 64;
 const BATCHES_PER_CHECK = 25;
@@ -190,35 +190,14 @@ const stream = fc.record({
  * Sends pipelined, malformed requests to all nodes. Each must get a response other than 500, or its
  * connection must close.
  */
-export const fuzzHttp: FuzzTarget = async ({ inputs, seed, path: replay }) => {
-  const tally = new Tally();
+export const fuzzHttp: FuzzTarget = async (options) => {
   await using cluster = await LiveCluster.start({ hasToken: false });
-  let batches = 0;
-  await fc.assert(
-    fc.asyncProperty(
-      fc.array(stream, { minLength: CONNECTIONS, maxLength: CONNECTIONS }),
-      async (streams) => {
-        const sent = streams.map(async ({ to, requests, damage }) => {
-          const { bytes } = mutate(concatBytes(...requests), damage);
-          const answer = await sendOnNewConnection(cluster.node(to).clientPort, bytes, QUIET_MS);
-          for (const what of classifyResponses(answer)) tally.add(what);
-        });
-        await Promise.all(sent);
-        batches += 1;
-        if (batches % BATCHES_PER_CHECK === 0) await cluster.checkHealth();
-      },
-    ),
-    {
-      numRuns: Math.ceil(inputs / CONNECTIONS),
-      seed,
-      endOnFailure: true,
-      ...(replay === undefined ? {} : { path: replay }),
-    },
-  );
-  return {
-    inputs: batches * CONNECTIONS,
-    counts: { ...tally.counts, ...(await cluster.finish()) },
-  };
+  const load = { stream, connections: CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
+  return await cluster.fuzz(options, load, async ({ to, requests, damage }) => {
+    const { bytes } = mutate(concatBytes(...requests), damage);
+    const { clientPort } = cluster.node(to);
+    return classifyResponses(await sendOnNewConnection(clientPort, bytes, QUIET_MS));
+  });
 };
 
 /** Lists the status of each response, and throws on a 500. */
@@ -239,47 +218,33 @@ interface RawRequest {
   readonly body: Uint8Array;
 }
 
-function encode({
-  method: verb,
-  path: target,
-  version,
-  headers,
-  framing: form,
-  body: content,
-}: RawRequest) {
+function encode(raw: RawRequest): Uint8Array {
   const lines = [
-    `${verb} ${target} ${version}`,
+    `${raw.method} ${raw.path} ${raw.version}`,
     'host: x',
-    ...headers,
-    ...framingHeaders(form, content.length),
+    ...raw.headers,
+    ...framingHeaders(raw.framing, raw.body.length),
   ];
-  const head = new TextEncoder().encode(`${lines.join('\r\n')}\r\n\r\n`);
-  if (form !== 'chunked' && form !== 'bad-chunk') return concatBytes(head, content);
-  const size = form === 'chunked' ? content.length.toString(16) : 'xyz';
-  const text = (value: string): Uint8Array => new TextEncoder().encode(value);
-  return concatBytes(head, text(`${size}\r\n`), content, text('\r\n0\r\n\r\n'));
+  const head = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`);
+  if (raw.framing !== 'chunked' && raw.framing !== 'bad-chunk') return concatBytes(head, raw.body);
+  const size = raw.framing === 'chunked' ? raw.body.length.toString(16) : 'xyz';
+  return concatBytes(head, Buffer.from(`${size}\r\n`), raw.body, Buffer.from('\r\n0\r\n\r\n'));
 }
 
 function framingHeaders(form: string, length: number): readonly string[] {
-  switch (form) {
-    case 'short':
-      return [`content-length: ${Math.max(0, length - 1)}`];
-    case 'long':
-      return [`content-length: ${length + 1}`];
-    case 'huge':
-      return ['content-length: 9007199254740993'];
-    case 'none':
-      return [];
-    case 'twice':
-      return [`content-length: ${length}`, `content-length: ${length + 1}`];
-    case 'chunked':
-    case 'bad-chunk':
-      return ['transfer-encoding: chunked'];
-    case 'both':
-      return ['transfer-encoding: chunked', `content-length: ${length}`];
-    case 'minus':
-      return ['content-length: -1'];
-    default:
-      return [`content-length: ${length}`];
-  }
+  const right = `content-length: ${length}`;
+  const long = `content-length: ${length + 1}`;
+  const chunked = 'transfer-encoding: chunked';
+  const byForm: Readonly<Record<string, readonly string[]>> = {
+    short: [`content-length: ${Math.max(0, length - 1)}`],
+    long: [long],
+    huge: ['content-length: 9007199254740993'],
+    none: [],
+    twice: [right, long],
+    chunked: [chunked],
+    'bad-chunk': [chunked],
+    both: [chunked, right],
+    minus: ['content-length: -1'],
+  };
+  return byForm[form] ?? [right];
 }

@@ -71,9 +71,8 @@ async function sendForgedMessages(
     sent.push(
       `${liar} to ${target}: ${JSON.stringify(message)}${damage === null ? '' : ' damaged'}`,
     );
-    tally.add(
-      deliver(drivers, target, liar, damage === null ? bytes : mutate(bytes, damage).bytes),
-    );
+    const received = damage === null ? bytes : mutate(bytes, damage).bytes;
+    tally.add(attempt(() => drivers.driver(target).receive(liar, received)));
     await drivers.advance(waitMs * MS);
     stillUp();
   }
@@ -115,16 +114,7 @@ function readLogState(drivers: TestDrivers, at: number): ReceiverState {
   return { term, commitIndex, ...log };
 }
 
-/** Delivers bytes as the transport does: an undecodable message closes the connection. */
-function deliver(
-  drivers: TestDrivers,
-  to: (typeof IDS)[number],
-  from: (typeof IDS)[number],
-  bytes: Uint8Array,
-): string {
-  return attempt(() => drivers.driver(to).receive(from, bytes));
-}
-
+/** Receives as the transport does: an undecodable message closes the connection. */
 function attempt(receive: () => void): string {
   try {
     receive();

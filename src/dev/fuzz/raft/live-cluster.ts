@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import fc from 'fast-check';
 import { defined } from '../../../lib/assert.ts';
 import { type NodeProcess, NodeProcesses } from '../../../raft/node/testing/node-processes.ts';
+import { type FuzzOptions, type FuzzReport, Tally } from './target.ts';
 
 /** The limit is far above the need of a few thousand keys, and far below the size of a leak. */
 const MEMORY_BYTES_MAX = 600 * 1024 * 1024;
@@ -46,6 +48,32 @@ export class LiveCluster implements AsyncDisposable {
 
   node(index: number): NodeProcess {
     return defined(this.#processes.nodes.get(IDS[index % IDS.length] ?? ''), 'of three');
+  }
+
+  /**
+   * Sends generated streams in concurrent batches, checks the nodes periodically, and finishes.
+   *
+   * @param send - sends one stream, and returns the outcomes to count
+   */
+  async fuzz<Stream>(
+    { inputs, seed, path: replay }: FuzzOptions,
+    load: { stream: fc.Arbitrary<Stream>; connections: number; batchesPerCheck: number },
+    send: (stream: Stream) => Promise<readonly string[]>,
+  ): Promise<FuzzReport> {
+    const { stream, connections, batchesPerCheck } = load;
+    const tally = new Tally();
+    let batches = 0;
+    const batch = fc.array(stream, { minLength: connections, maxLength: connections });
+    const numRuns = Math.ceil(inputs / connections);
+    await fc.assert(
+      fc.asyncProperty(batch, async (streams) => {
+        for (const outcome of (await Promise.all(streams.map(send))).flat()) tally.add(outcome);
+        batches += 1;
+        if (batches % batchesPerCheck === 0) await this.checkHealth();
+      }),
+      { numRuns, seed, endOnFailure: true, ...(replay === undefined ? {} : { path: replay }) },
+    );
+    return { inputs: batches * connections, counts: { ...tally.counts, ...(await this.finish()) } };
   }
 
   /** Throws if a node has exited, hangs, or uses too much memory. */

@@ -78,12 +78,8 @@ function apply(
       return { bytes: bytes.fill(0, start, end), end };
     }
     case 'number': {
-      const big = Uint8Array.of(
-        one.value >>> 24,
-        (one.value >>> 16) & 255,
-        (one.value >>> 8) & 255,
-        one.value & 255,
-      );
+      const big = Buffer.alloc(4);
+      big.writeUInt32BE(one.value);
       const end = Math.min(bytes.length, start + 4);
       bytes.set(big.subarray(0, end - start), start);
       return { bytes, end };
@@ -112,13 +108,5 @@ function apply(
 }
 
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  let size = 0;
-  for (const part of parts) size += part.length;
-  const whole = new Uint8Array(size);
-  let end = 0;
-  for (const part of parts) {
-    whole.set(part, end);
-    end += part.length;
-  }
-  return whole;
+  return new Uint8Array(Buffer.concat(parts));
 }

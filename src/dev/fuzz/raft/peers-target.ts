@@ -8,7 +8,7 @@ import { sendOnNewConnection } from './connection.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { forgedMessage } from './forged-messages.ts';
 import { concatBytes, mutate, type Mutation, mutations } from './mutation.ts';
-import { type FuzzTarget, Tally } from './target.ts';
+import type { FuzzTarget } from './target.ts';
 
 /** A node accepts more connections than this from one peer, so the real peers are not displaced. */
 const CONNECTIONS = 3;
@@ -20,12 +20,7 @@ const BATCHES_PER_CHECK = 200;
  */
 type StreamChunk =
   | {
-      readonly type: 'frame';
-      readonly payload: Uint8Array;
-      readonly mutations: readonly Mutation[];
-    }
-  | {
-      readonly type: 'damaged';
+      readonly type: 'frame' | 'damaged';
       readonly payload: Uint8Array;
       readonly mutations: readonly Mutation[];
     }
@@ -72,35 +67,14 @@ type Stream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
  * Sends raw bytes, damaged frames, undecodable messages and bad handshakes to the peer ports.
  * `fuzzLiars` covers decodable messages.
  */
-export const fuzzPeers: FuzzTarget = async ({ inputs, seed, path }) => {
-  const tally = new Tally();
+export const fuzzPeers: FuzzTarget = async (options) => {
   await using cluster = await LiveCluster.start({ hasToken: true });
-  let batches = 0;
-  await fc.assert(
-    fc.asyncProperty(
-      fc.array(stream, { minLength: CONNECTIONS, maxLength: CONNECTIONS }),
-      async (streams) => {
-        const sent = streams.map(async (one) => {
-          const { bytes, what } = assemble(one, cluster.token ?? '');
-          tally.add(what);
-          await sendOnNewConnection(cluster.node(one.to).peerPort, bytes, 0);
-        });
-        await Promise.all(sent);
-        batches += 1;
-        if (batches % BATCHES_PER_CHECK === 0) await cluster.checkHealth();
-      },
-    ),
-    {
-      numRuns: Math.ceil(inputs / CONNECTIONS),
-      seed,
-      endOnFailure: true,
-      ...(path === undefined ? {} : { path }),
-    },
-  );
-  return {
-    inputs: batches * CONNECTIONS,
-    counts: { ...tally.counts, ...(await cluster.finish()) },
-  };
+  const load = { stream, connections: CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
+  return await cluster.fuzz(options, load, async (one) => {
+    const { bytes, what } = assemble(one, cluster.token ?? '');
+    await sendOnNewConnection(cluster.node(one.to).peerPort, bytes, 0);
+    return [what];
+  });
 };
 
 function assemble(
@@ -117,12 +91,8 @@ function assemble(
       ? encodeFrame('handshake', mutate(whole.subarray(10), handshake.mutations).bytes)
       : mutate(whole, handshake.mutations).bytes;
   }
-  const parts: Uint8Array[] = hasHandshake ? [head] : [];
-  for (const one of chunks) {
-    const bytes = bytesOf(one, whole);
-    if (isReadable(bytes)) continue;
-    parts.push(bytes);
-  }
+  const parts = chunks.map((one) => bytesOf(one, whole)).filter((bytes) => !isReadable(bytes));
+  if (hasHandshake) parts.unshift(head);
   const what = !hasHandshake
     ? 'streams without a handshake'
     : handshake !== undefined

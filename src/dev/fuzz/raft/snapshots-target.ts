@@ -131,13 +131,11 @@ function applyDamage(
   let isForged = false;
   for (const one of list) {
     const snapshots = [...files].filter(([name]) => parseSnapshotName(name) !== undefined);
-    if (one.type === 'garbage') {
-      files.set(nameOf(one.delta + 100), one.bytes);
-      continue;
+    if (one.type === 'garbage') files.set(nameOf(one.delta + 100), one.bytes);
+    else {
+      const file = snapshots[one.file % Math.max(1, snapshots.length)];
+      if (file !== undefined && damageFile(files, file, one)) isForged = true;
     }
-    const file = snapshots[one.file % Math.max(1, snapshots.length)];
-    if (file === undefined) continue;
-    isForged = damageFile(files, file, one) || isForged;
   }
   return { files, isForged };
 }
