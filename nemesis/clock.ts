@@ -1,7 +1,6 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { ObservationMoment, ObservedFault } from '../src/contracts/machine.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { ObservationMoment } from '../src/contracts/machine.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
@@ -69,15 +68,13 @@ export const clock: Nemesis = {
     nodesMin: 1,
     valueOf: (victims, _nodes, random) => ({ nodes: victims, aheadNs: drawJump(random) }),
   }),
-  inject,
+  async inject(cluster, fault) {
+    const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
+    return clocks.jump(requireVictims(cluster, clock.kind, fault), readJumpNs(fault.value));
+  },
   healAll: async (cluster) => cluster.clocks?.healAll(),
   check: ({ value }) => void readJumpNs(value),
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<ObservedFault> {
-  const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
-  return clocks.jump(requireVictims(cluster, clock.kind, fault), readJumpNs(fault.value));
-}
 
 /** Draws a jump with a log-uniform size and a random direction. */
 function drawJump(random: Random): number {

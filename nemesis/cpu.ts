@@ -1,7 +1,5 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
-import type { ObservedFault } from '../src/contracts/machine.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
 import { lastObservation, MORE_REQUESTS, checkEveryVictim } from './evidence.ts';
@@ -53,18 +51,16 @@ export const cpu: Nemesis = {
       percent: random.integer(PERCENT.min, PERCENT.max),
     }),
   }),
-  inject,
+  async inject(cluster, fault) {
+    const resources = defined(cluster.resources, 'the cpu fault requires resource control');
+    return resources.limitCpu(
+      requireVictims(cluster, cpu.kind, fault),
+      readPercent(fault.value) / 100,
+    );
+  },
   healAll: async (cluster) => cluster.resources?.healAll(),
   check: ({ value }) => void readPercent(value),
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<ObservedFault> {
-  const resources = defined(cluster.resources, 'the cpu fault requires resource control');
-  return resources.limitCpu(
-    requireVictims(cluster, cpu.kind, fault),
-    readPercent(fault.value) / 100,
-  );
-}
 
 function readPercent(value: FaultValue): number {
   return readInteger(cpu.kind, value, { name: 'percent', min: 1, max: 100 });

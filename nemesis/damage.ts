@@ -1,9 +1,7 @@
-import type { Cluster, DiskFault } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { diskObservations, SEE_DISKS, describeDisks } from './disk-evidence.ts';
-import { checkEveryVictim } from './evidence.ts';
+import { diskObservations, SEE_DISKS, describeDisks, checkEveryVictim } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
 import { largestMinority } from './node-shapes.ts';
 
@@ -61,7 +59,10 @@ export const damage: Nemesis = {
   about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
   shapes: SHAPES.map(makeShape),
-  inject,
+  async inject(cluster, fault, shape) {
+    const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
+    return control.damage(requireVictims(cluster, damage.kind, fault), shape);
+  },
   healAll: async (cluster) => cluster.damage?.healAll(),
 };
 
@@ -80,9 +81,4 @@ function makeShape({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
     },
     valueOn: (victims) => ({ nodes: victims }),
   };
-}
-
-async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<DiskFault> {
-  const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
-  return control.damage(requireVictims(cluster, damage.kind, fault), shape);
 }

@@ -1,11 +1,10 @@
-import type { Cluster, DiskFault, DiskFailure } from '../src/contracts/cluster.ts';
+import type { DiskFailure } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { diskObservations, SEE_DISKS, describeDisks } from './disk-evidence.ts';
-import { checkEveryVictim } from './evidence.ts';
+import { diskObservations, SEE_DISKS, describeDisks, checkEveryVictim } from './evidence.ts';
 import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
@@ -118,7 +117,11 @@ export const disk: Nemesis = {
   about: 'makes disks full, read-only or slow',
   band: { label: 'disk', light: '#92400e', dark: '#fdba74' },
   shapes: FAILURES.flatMap(makeShapes),
-  inject,
+  async inject(cluster, fault, shape) {
+    const disks = defined(cluster.disks, 'the disk fault requires disk control');
+    const trouble = readDiskFailure(fault, shape);
+    return disks.trouble(requireVictims(cluster, disk.kind, fault), trouble);
+  },
   healAll: async (cluster) => cluster.disks?.healAll(),
 };
 
@@ -145,12 +148,6 @@ function valueOf(
   if (trouble !== 'slow') return { nodes };
   const { min, max } = WRITES_PER_SECOND;
   return { nodes, writesPerSecond: random.integer(min, max) };
-}
-
-async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<DiskFault> {
-  const disks = defined(cluster.disks, 'the disk fault requires disk control');
-  const trouble = readDiskFailure(fault, shape);
-  return disks.trouble(requireVictims(cluster, disk.kind, fault), trouble);
 }
 
 function readDiskFailure({ value }: ResolvedFault, shape: string): DiskFailure {

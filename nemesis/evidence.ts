@@ -1,3 +1,4 @@
+import type { DiskObservation } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
 import type { ObservationMoment, NodeObservation } from '../src/contracts/machine.ts';
 import { selectServingNodes } from '../src/lib/roles.ts';
@@ -72,10 +73,7 @@ export function checkEveryVictim(
   return first === undefined ? undefined : `${first}: ${see}`;
 }
 
-type Observation<T extends NodeObservation['type']> = Extract<
-  NodeObservation,
-  { readonly type: T }
->;
+type OfType<Union, T> = Extract<Union, { readonly type: T }>;
 
 /** Returns the last observation of one type for a victim. */
 export function lastObservation<T extends NodeObservation['type']>(
@@ -83,11 +81,38 @@ export function lastObservation<T extends NodeObservation['type']>(
   type: T,
   node: string,
   moment?: ObservationMoment,
-): Observation<T> | undefined {
+): OfType<NodeObservation, T> | undefined {
   return seen.findLast(
-    (observation): observation is Observation<T> =>
+    (observation): observation is OfType<NodeObservation, T> =>
       observation.type === type &&
       observation.node === node &&
       (moment === undefined || ('moment' in observation && observation.moment === moment)),
+  );
+}
+
+/** The hint that ends messages about missing disk evidence. */
+export const SEE_DISKS = 'see disks in cluster.jsonl and the node logs';
+
+/** Returns the disk observations of one type, optionally for one node only. */
+export function diskObservations<T extends DiskObservation['type']>(
+  { disks = [] }: InjectedFault,
+  type: T,
+  node?: string,
+): readonly OfType<DiskObservation, T>[] {
+  return disks.filter(
+    (observation): observation is OfType<DiskObservation, T> =>
+      observation.type === type && (node === undefined || observation.node === node),
+  );
+}
+
+/** Describes the disk observations of one type. Nodes with the same description share a line. */
+export function describeDisks<T extends DiskObservation['type']>(
+  fault: InjectedFault,
+  type: T,
+  describe: (observation: OfType<DiskObservation, T>) => string | undefined,
+): readonly string[] {
+  return [...Map.groupBy(diskObservations(fault, type), describe)].flatMap(
+    ([text, observations]) =>
+      text === undefined ? [] : [`${observations.map(({ node }) => node).join(', ')} ${text}`],
   );
 }

@@ -1,4 +1,3 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { assert, defined } from '../src/lib/assert.ts';
@@ -34,7 +33,10 @@ export const exec: Nemesis = {
   band: { label: 'script', light: '#7d4f96', dark: '#c9a0dc' },
   shapes: [],
   shapeNamed,
-  inject,
+  async inject(cluster, fault, script) {
+    const hooks = defined(cluster.hooks, 'the exec fault requires script hooks');
+    return hooks.start(script, readSeed(fault));
+  },
   healAll: async (cluster) => cluster.hooks?.healAll(),
   check: (fault) => void readSeed(fault),
 };
@@ -52,15 +54,6 @@ function shapeNamed(script: string): NemesisShape {
       value: { seed: String(random.integer(1, SEED_MAX)) },
     }),
   };
-}
-
-async function inject(
-  cluster: Cluster,
-  fault: ResolvedFault,
-  script: string,
-): Promise<AsyncDisposable> {
-  const hooks = defined(cluster.hooks, 'the exec fault requires script hooks');
-  return hooks.start(script, readSeed(fault));
 }
 
 function readSeed({ value }: ResolvedFault): string {

@@ -1,17 +1,8 @@
-import type { Clock } from '../src/contracts/clock.ts';
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
-import { defined } from '../src/lib/assert.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import {
-  isolateEach,
-  type FaultValue,
-  readLinks,
-  readClusterLinks,
-  readNanoseconds,
-} from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { readNanoseconds } from './fault-value.ts';
+import { linkNemesis } from './link-nemesis.ts';
 
 /** Each interval is shorter than an election timeout, so nodes lose contact often but briefly. */
 const INTERVAL_MS = { min: 50, max: 200 };
@@ -42,64 +33,39 @@ const linksFlapped: Evidence = {
 };
 
 /** Cuts and heals the victims' links several times per second, like a loose cable. */
-export const flap: Nemesis = {
+export const flap: Nemesis = linkNemesis({
   kind: 'flap',
   requires: 'links',
   about: 'cuts and heals links between nodes every 50 to 200 ms',
   band: { label: 'flapping links', light: '#15803d', dark: '#4ade80' },
-  shapes: nodeShapes({
-    evidence: [linksFlapped],
-    deposesLeader: false,
-    nodesMin: 2,
-    valueOf: (victims, nodes, random) => ({
-      groups: isolateEach(nodes, victims),
-      cutNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
-      openNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
-    }),
+  evidence: linksFlapped,
+  draw: (random) => ({
+    cutNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
+    openNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
   }),
-  inject,
-  async healAll(cluster) {
-    await cluster.links?.healAll();
+  read: (value) => ({
+    cutNs: readNanoseconds('flap', value, { name: 'cutNs', ...INTERVAL_NS }),
+    openNs: readNanoseconds('flap', value, { name: 'openNs', ...INTERVAL_NS }),
+  }),
+  async apply(control, links, { cutNs, openNs }, clock) {
+    const healed = new AbortController();
+    const { signal } = healed;
+    const flapUntilHealed = async (first: AsyncDisposable): Promise<void> => {
+      for (let cut = first; ; cut = await control.cut(links)) {
+        await clock.sleep(cutNs, signal);
+        await cut[Symbol.asyncDispose]();
+        await clock.sleep(openNs, signal);
+        if (signal.aborted) return;
+      }
+    };
+    const flapping = flapUntilHealed(await control.cut(links));
+    // The heal rethrows any error. Until then, avoid an unhandled rejection.
+    flapping.catch(() => {});
+    return {
+      async [Symbol.asyncDispose]() {
+        healed.abort();
+        await flapping;
+      },
+    };
   },
-  links({ value }) {
-    readIntervals(value);
-    return readLinks(flap.kind, value);
-  },
-};
-
-async function inject(
-  cluster: Cluster,
-  { value }: ResolvedFault,
-  _shape: string,
-  clock: Clock,
-): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'the flap fault requires link control');
-  const links = readClusterLinks(cluster, flap.kind, value);
-  const { cutNs, openNs } = readIntervals(value);
-  const healed = new AbortController();
-  const { signal } = healed;
-  const flapUntilHealed = async (first: AsyncDisposable): Promise<void> => {
-    for (let cut = first; ; cut = await control.cut(links)) {
-      await clock.sleep(cutNs, signal);
-      await cut[Symbol.asyncDispose]();
-      await clock.sleep(openNs, signal);
-      if (signal.aborted) return;
-    }
-  };
-  const flapping = flapUntilHealed(await control.cut(links));
-  // The heal rethrows any error. Until then, avoid an unhandled rejection.
-  flapping.catch(() => {});
-  return {
-    async [Symbol.asyncDispose]() {
-      healed.abort();
-      await flapping;
-    },
-  };
-}
-
-function readIntervals(value: FaultValue): { readonly cutNs: number; readonly openNs: number } {
-  return {
-    cutNs: readNanoseconds(flap.kind, value, { name: 'cutNs', ...INTERVAL_NS }),
-    openNs: readNanoseconds(flap.kind, value, { name: 'openNs', ...INTERVAL_NS }),
-  };
-}
+});

@@ -1,7 +1,7 @@
 import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
 import { describeNoEffect, hasFailedOperations } from './evidence.ts';
@@ -44,21 +44,19 @@ export const kill: Nemesis = {
     nodesMin: 1,
     valueOf: (victims) => ({ nodes: victims }),
   }),
-  inject,
+  async inject(cluster, fault) {
+    const processes = requireProcessControl(cluster);
+    const victims = requireVictims(cluster, kill.kind, fault);
+    // If a kill throws, restart the nodes that were already killed.
+    await using killed = new AsyncDisposableStack();
+    killed.defer(() => restartNodes(cluster, victims));
+    await awaitAllSettled(victims.map((victim) => processes.kill(victim)));
+    return killed.move();
+  },
   async healAll(cluster) {
     if (cluster.processes !== undefined) await restartNodes(cluster, cluster.nodes);
   },
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AsyncDisposable> {
-  const processes = requireProcessControl(cluster);
-  const victims = requireVictims(cluster, kill.kind, fault);
-  // If a kill throws, restart the nodes that were already killed.
-  await using killed = new AsyncDisposableStack();
-  killed.defer(() => restartNodes(cluster, victims));
-  await awaitAllSettled(victims.map((victim) => processes.kill(victim)));
-  return killed.move();
-}
 
 async function restartNodes(cluster: Cluster, nodes: readonly NodeId[]): Promise<void> {
   const processes = requireProcessControl(cluster);

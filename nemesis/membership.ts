@@ -1,4 +1,4 @@
-import type { AdminRequest, Cluster, AdminFault } from '../src/contracts/cluster.ts';
+import type { AdminRequest } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type {
@@ -159,7 +159,24 @@ export const membership: Nemesis = {
   about: 'adds, removes and replaces members under load; a removed node keeps running',
   band: { label: 'membership', light: '#4d7c0f', dark: '#a3e635' },
   shapes: SHAPES,
-  inject,
+  async inject(cluster, fault) {
+    const control = defined(cluster.membership, 'the membership fault requires membership control');
+    const { changes, heal } = readChanges(fault.value);
+    requireKnown(cluster, membership.kind, readNamedNodes(fault.value));
+    const requests: AdminRequest[] = [];
+    for (const voters of changes) {
+      const request = await control.change(voters);
+      requests.push(request);
+      // The next change assumes that this one succeeded.
+      if (request.outcome.type !== 'done') break;
+    }
+    return {
+      requests,
+      [Symbol.asyncDispose]: async () => {
+        if (heal !== undefined) requests.push(await control.change(heal));
+      },
+    };
+  },
   async healAll(cluster) {
     const control = cluster.membership;
     if (control === undefined) return;
@@ -170,25 +187,6 @@ export const membership: Nemesis = {
   check: ({ value }) => void readChanges(value),
   named: ({ value }) => readNamedNodes(value),
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AdminFault> {
-  const control = defined(cluster.membership, 'the membership fault requires membership control');
-  const { changes, heal } = readChanges(fault.value);
-  requireKnown(cluster, membership.kind, readNamedNodes(fault.value));
-  const requests: AdminRequest[] = [];
-  for (const voters of changes) {
-    const request = await control.change(voters);
-    requests.push(request);
-    // The next change assumes that this one succeeded.
-    if (request.outcome.type !== 'done') break;
-  }
-  return {
-    requests,
-    [Symbol.asyncDispose]: async () => {
-      if (heal !== undefined) requests.push(await control.change(heal));
-    },
-  };
-}
 
 /**
  * Reads `{"changes":[["n1","n2","n4"]]}`, the successive sets of voters. The optional `"heal"`

@@ -1,7 +1,5 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { ObservedFault } from '../src/contracts/machine.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { lastObservation, MORE_REQUESTS, checkEveryVictim } from './evidence.ts';
 import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
@@ -79,18 +77,16 @@ export const memory: Nemesis = {
       spareBytes: random.integer(SPARE_KIB.min, SPARE_KIB.max) * KIB,
     }),
   }),
-  inject,
+  async inject(cluster, fault) {
+    const resources = defined(cluster.resources, 'the memory fault requires resource control');
+    return resources.limitMemory(
+      requireVictims(cluster, memory.kind, fault),
+      readSpareBytes(fault.value),
+    );
+  },
   healAll: async (cluster) => cluster.resources?.healAll(),
   check: ({ value }) => void readSpareBytes(value),
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<ObservedFault> {
-  const resources = defined(cluster.resources, 'the memory fault requires resource control');
-  return resources.limitMemory(
-    requireVictims(cluster, memory.kind, fault),
-    readSpareBytes(fault.value),
-  );
-}
 
 function readSpareBytes(value: FaultValue): number {
   return readInteger(memory.kind, value, { name: 'spareBytes', min: 0, max: SPARE_BYTES_MAX });

@@ -1,6 +1,5 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
 import { haveNoClients, describeNoEffect } from './evidence.ts';
@@ -40,7 +39,17 @@ export const pause: Nemesis = {
     nodesMin: 1,
     valueOf: (victims) => ({ nodes: victims }),
   }),
-  inject,
+  async inject(cluster, fault) {
+    const processes = defined(cluster.processes, 'the pause fault requires process control');
+    const victims = requireVictims(cluster, pause.kind, fault);
+    // If a pause throws, resume the nodes that were already paused.
+    await using paused = new AsyncDisposableStack();
+    paused.defer(async () => {
+      await awaitAllSettled(victims.map((victim) => processes.resume(victim)));
+    });
+    await awaitAllSettled(victims.map((victim) => processes.pause(victim)));
+    return paused.move();
+  },
   async healAll(cluster) {
     const { processes } = cluster;
     if (processes !== undefined) {
@@ -48,15 +57,3 @@ export const pause: Nemesis = {
     }
   },
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AsyncDisposable> {
-  const processes = defined(cluster.processes, 'the pause fault requires process control');
-  const victims = requireVictims(cluster, pause.kind, fault);
-  // If a pause throws, resume the nodes that were already paused.
-  await using paused = new AsyncDisposableStack();
-  paused.defer(async () => {
-    await awaitAllSettled(victims.map((victim) => processes.resume(victim)));
-  });
-  await awaitAllSettled(victims.map((victim) => processes.pause(victim)));
-  return paused.move();
-}

@@ -1,9 +1,7 @@
-import type { Cluster, DiskFault } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { diskObservations, SEE_DISKS, describeDisks } from './disk-evidence.ts';
-import { checkEveryVictim } from './evidence.ts';
+import { diskObservations, SEE_DISKS, describeDisks, checkEveryVictim } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
 import { newProcess } from './kill.ts';
 import { nodeShapes } from './node-shapes.ts';
@@ -53,11 +51,9 @@ export const power: Nemesis = {
     nodesMin: 1,
     valueOf: (victims) => ({ nodes: victims }),
   }),
-  inject,
+  async inject(cluster, fault) {
+    const disks = defined(cluster.disks, 'the power fault requires disk control');
+    return disks.failPower(requireVictims(cluster, power.kind, fault));
+  },
   healAll: async (cluster) => cluster.disks?.healAll(),
 };
-
-async function inject(cluster: Cluster, fault: ResolvedFault): Promise<DiskFault> {
-  const disks = defined(cluster.disks, 'the power fault requires disk control');
-  return disks.failPower(requireVictims(cluster, power.kind, fault));
-}

@@ -1,16 +1,8 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
-import { defined } from '../src/lib/assert.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import {
-  isolateEach,
-  type FaultValue,
-  readLinks,
-  readClusterLinks,
-  readNanoseconds,
-} from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { readNanoseconds } from './fault-value.ts';
+import { linkNemesis } from './link-nemesis.ts';
 
 const EVERY_MS = { min: 200, max: 500 };
 /** The range that a schedule file may specify. */
@@ -40,35 +32,13 @@ const connectionsReset: Evidence = {
 };
 
 /** Repeatedly resets the victims' peer connections (RST), which loses the data in flight. */
-export const reset: Nemesis = {
+export const reset: Nemesis = linkNemesis({
   kind: 'reset',
   requires: 'links',
   about: 'resets the connections between nodes (RST) every 200 to 500 ms',
   band: { label: 'reset', light: '#0f766e', dark: '#2dd4bf' },
-  shapes: nodeShapes({
-    evidence: [connectionsReset],
-    deposesLeader: false,
-    nodesMin: 2,
-    valueOf: (victims, nodes, random) => ({
-      groups: isolateEach(nodes, victims),
-      everyNs: random.integer(EVERY_MS.min, EVERY_MS.max) * MILLISECOND,
-    }),
-  }),
-  inject,
-  async healAll(cluster) {
-    await cluster.links?.healAll();
-  },
-  links({ value }) {
-    readIntervalNs(value);
-    return readLinks(reset.kind, value);
-  },
-};
-
-async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'the reset fault requires link control');
-  return control.resetEvery(readClusterLinks(cluster, reset.kind, value), readIntervalNs(value));
-}
-
-function readIntervalNs(value: FaultValue): number {
-  return readNanoseconds(reset.kind, value, { name: 'everyNs', ...EVERY_NS });
-}
+  evidence: connectionsReset,
+  draw: (random) => ({ everyNs: random.integer(EVERY_MS.min, EVERY_MS.max) * MILLISECOND }),
+  read: (value) => readNanoseconds('reset', value, { name: 'everyNs', ...EVERY_NS }),
+  apply: (control, links, everyNs) => control.resetEvery(links, everyNs),
+});

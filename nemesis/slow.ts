@@ -1,17 +1,10 @@
-import type { Cluster, LinkDelay } from '../src/contracts/cluster.ts';
+import type { LinkDelay } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
-import { defined } from '../src/lib/assert.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { isHiddenFromClients } from './evidence.ts';
-import {
-  isolateEach,
-  type FaultValue,
-  readLinks,
-  readClusterLinks,
-  readNanoseconds,
-} from './fault-value.ts';
-import { nodeShapes } from './node-shapes.ts';
+import { type FaultValue, readNanoseconds } from './fault-value.ts';
+import { linkNemesis } from './link-nemesis.ts';
 
 /** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
 const DELAY_MS = { min: 50, max: 200 };
@@ -49,39 +42,20 @@ const trafficDelayed: Evidence = {
  * Delays traffic on the victims' links in both directions. The jitter is at most half the delay, so
  * a round trip takes at least the delay, which identifies the affected operations.
  */
-export const slow: Nemesis = {
+export const slow: Nemesis = linkNemesis({
   kind: 'slow',
   requires: 'links',
   about: 'delays traffic between nodes by 50 to 200 ms, with jitter',
   band: { label: 'slow', light: '#1d4ed8', dark: '#60a5fa' },
-  shapes: nodeShapes({
-    evidence: [trafficDelayed],
-    deposesLeader: false,
-    nodesMin: 2,
-    valueOf(victims, nodes, random) {
-      const delayMs = random.integer(DELAY_MS.min, DELAY_MS.max);
-      const jitterMs = random.integer(Math.floor(delayMs / 10), Math.floor(delayMs / 2));
-      return {
-        groups: isolateEach(nodes, victims),
-        delayNs: delayMs * MILLISECOND,
-        jitterNs: jitterMs * MILLISECOND,
-      };
-    },
-  }),
-  inject,
-  async healAll(cluster) {
-    await cluster.links?.healAll();
+  evidence: trafficDelayed,
+  draw(random) {
+    const delayMs = random.integer(DELAY_MS.min, DELAY_MS.max);
+    const jitterMs = random.integer(Math.floor(delayMs / 10), Math.floor(delayMs / 2));
+    return { delayNs: delayMs * MILLISECOND, jitterNs: jitterMs * MILLISECOND };
   },
-  links({ value }) {
-    readDelay(value);
-    return readLinks(slow.kind, value);
-  },
-};
-
-async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'the slow fault requires link control');
-  return control.slow(readClusterLinks(cluster, slow.kind, value), readDelay(value));
-}
+  read: readDelay,
+  apply: (control, links, delay) => control.slow(links, delay),
+});
 
 function readDelay(value: FaultValue): LinkDelay {
   const max = DELAY_NS_MAX;

@@ -1,4 +1,4 @@
-import type { AdminRequest, Cluster, AdminFault } from '../src/contracts/cluster.ts';
+import type { AdminRequest } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
@@ -76,22 +76,20 @@ export const transfer: Nemesis = {
   about: 'transfers leadership to another voter, or to all voters in turn',
   band: { label: 'transfer', light: '#be185d', dark: '#f472b6' },
   shapes: SHAPES,
-  inject,
+  async inject(cluster, { value }) {
+    const control = defined(cluster.leadership, 'the transfer fault requires leadership control');
+    const targets = readNodes(transfer.kind, value, 'to');
+    const requests: AdminRequest[] = [];
+    for (const to of requireKnown(cluster, transfer.kind, targets)) {
+      requests.push(await control.transfer(to));
+    }
+    return { requests, [Symbol.asyncDispose]: async () => {} };
+  },
   // Any leader is valid, so there is nothing to undo.
   healAll: async () => {},
   check: ({ value }) => void readNodes(transfer.kind, value, 'to'),
   named: ({ value }) => readNodes(transfer.kind, value, 'to'),
 };
-
-async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AdminFault> {
-  const control = defined(cluster.leadership, 'the transfer fault requires leadership control');
-  const targets = readNodes(transfer.kind, value, 'to');
-  const requests: AdminRequest[] = [];
-  for (const to of requireKnown(cluster, transfer.kind, targets)) {
-    requests.push(await control.transfer(to));
-  }
-  return { requests, [Symbol.asyncDispose]: async () => {} };
-}
 
 /** @param to - the targets, in transfer order */
 function makeTransferFault(voters: readonly NodeId[], to: readonly NodeId[]): ResolvedFault {

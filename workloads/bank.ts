@@ -1,25 +1,9 @@
-import type { Completion, Invocation } from '../src/contracts/client.ts';
-import type {
-  Effect,
-  OperationSource,
-  Workload,
-  WorkloadOptions,
-  WorkloadSetting,
-} from '../src/contracts/workload.ts';
-import { each, limit } from './generator/base.ts';
-import { mix } from './generator/mix.ts';
+import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { KEYS, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
-import {
-  GROUP_OPS,
-  lettersOf,
-  type MicroOp,
-  microOpsOf,
-  READ,
-  transaction,
-} from './transactions.ts';
+import { GROUP_OPS, keyGroupWorkload, type MicroOp } from './transactions.ts';
 
 const ACCOUNTS: WorkloadSetting = {
   name: 'accounts',
@@ -46,73 +30,30 @@ const BALANCE: WorkloadSetting = {
  * A transfer expects the current balances of its two accounts, so it does no harm if it is applied
  * late or twice. The first transaction opens all accounts at once.
  */
-export const bank: Workload = {
+export const bank: Workload = keyGroupWorkload({
   name: 'bank',
   about: 'transfers between bank accounts in transactions, and reads of all accounts at once',
   finds: 'a changing total or negative balances, from partial, lost or duplicated transfers',
-  model: 'txn-kv',
   isolationBy: 'balances',
-  functions: ['txn'],
-  mutations: ['txn'],
   settings: [READ_SHARE, KEYS, ACCOUNTS, BALANCE, GROUP_OPS],
-  effects({ value }, ok) {
-    if (ok.applied === false) return [];
-    // Include the account: the same balance may occur several times.
-    return microOpsOf(ok.value ?? value).flatMap(([kind, letter, amount]): readonly Effect[] =>
-      amount === null || kind === 'if'
-        ? []
-        : [
-            {
-              type: kind === 'read' ? 'read' : 'wrote',
-              value: `${letter} ${JSON.stringify(amount)}`,
-            },
-          ],
-    );
+  size: ACCOUNTS,
+  // Include the account: the same balance may occur several times.
+  effectValue: (letter, amount) => `${letter} ${JSON.stringify(amount)}`,
+  createGroup(letters, options, random) {
+    const opening = settingOf(options, BALANCE);
+    /** The latest known balances; empty until a client has seen the accounts open. */
+    const balances = new Map<string, number>();
+    return {
+      draw: () =>
+        balances.size < letters.length ? open(letters, opening) : transfer(balances, random),
+      observe(parts) {
+        for (const [kind, letter, value] of parts) {
+          if (kind !== 'if' && typeof value === 'number') balances.set(letter, value);
+        }
+      },
+    };
   },
-  finalReadsFor: (key) => [transaction(key, lettersOf(ACCOUNTS.fallback).map(READ))],
-  generator(options, random) {
-    const letters = lettersOf(settingOf(options, ACCOUNTS));
-    const readAll = (key: string): Invocation => transaction(key, letters.map(READ));
-    return keyedGenerator({
-      keys: settingOf(options, KEYS),
-      options,
-      random,
-      source: (key) => bankSource(key, letters, options, random),
-      lookAt: (key) => [readAll(key)],
-    });
-  },
-};
-
-function bankSource(
-  key: string,
-  letters: readonly string[],
-  options: WorkloadOptions,
-  random: Random,
-): OperationSource {
-  const readShare = settingOf(options, READ_SHARE);
-  const opening = settingOf(options, BALANCE);
-  /** The latest known balances; empty until a client has seen the accounts open. */
-  const balances = new Map<string, number>();
-  const change = (): readonly MicroOp[] =>
-    balances.size < letters.length ? open(letters, opening) : transfer(balances, random);
-  const all = mix(
-    [
-      { weight: readShare, source: each(() => transaction(key, letters.map(READ))) },
-      { weight: 1 - readShare, source: each(() => transaction(key, change())) },
-    ],
-    random,
-  );
-  return {
-    ...limit(settingOf(options, GROUP_OPS), all),
-    completed(_, invocation: Invocation, completion: Completion) {
-      if (invocation.key !== key || completion.type !== 'ok' || completion.applied === false)
-        return;
-      for (const [kind, letter, value] of microOpsOf(completion.value)) {
-        if (kind !== 'if' && typeof value === 'number') balances.set(letter, value);
-      }
-    },
-  };
-}
+});
 
 /** Opens all accounts in one transaction, if none exists yet. */
 function open(letters: readonly string[], balance: number): readonly MicroOp[] {

@@ -5,7 +5,7 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
-import { invoke } from './generator/draws.ts';
+import { invoke } from './generator/base.ts';
 import { READ_SHARE } from './keys.ts';
 import { ValueGenerator, READ, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';

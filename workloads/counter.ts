@@ -1,6 +1,6 @@
+import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload } from '../src/contracts/workload.ts';
-import { each } from './generator/base.ts';
-import { mix } from './generator/mix.ts';
+import { either } from './generator/mix.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
 import { READ, finalRead } from './register-keys.ts';
 import { settingOf } from './settings.ts';
@@ -27,19 +27,11 @@ export const counter: Workload = {
   finalReadsFor: finalRead,
   generator(options, random) {
     const readShare = settingOf(options, READ_SHARE);
-    return keyedGenerator({
-      keys: settingOf(options, KEYS),
-      options,
-      random,
+    return keyedGenerator(options, random, {
       source: (key) => {
         const by = random.pick(STEPS);
-        return mix(
-          [
-            { weight: readShare, source: each(() => READ(key)) },
-            { weight: 1 - readShare, source: each(() => ({ f: 'incr', key, value: by })) },
-          ],
-          random,
-        );
+        const increment = (): Invocation => ({ f: 'incr', key, value: by });
+        return either(readShare, () => READ(key), increment, random);
       },
       lookAt: finalRead,
     });

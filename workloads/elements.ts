@@ -1,12 +1,7 @@
-import type {
-  Generator,
-  Workload,
-  WorkloadOptions,
-  WorkloadSetting,
-} from '../src/contracts/workload.ts';
-import { each, limit } from './generator/base.ts';
-import { mix } from './generator/mix.ts';
-import type { Random } from '../src/lib/prng.ts';
+import type { Invocation } from '../src/contracts/client.ts';
+import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import { limit } from './generator/base.ts';
+import { either } from './generator/mix.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
 
@@ -19,46 +14,62 @@ export const ELEMENTS: WorkloadSetting = {
   isWhole: true,
 };
 
-/**
- * Generates operations on grow-only collections of unique elements. Every read returns the entire
- * collection, so each collection is replaced after a limited number of elements to keep the history
- * size linear.
- *
- * @param put - the function that adds an element
- * @param read - the function that returns all elements
- */
-export function growingCollections(
-  { put, read }: { readonly put: string; readonly read: string },
-  options: WorkloadOptions,
-  random: Random,
-): Generator {
-  const readShare = settingOf(options, READ_SHARE);
-  const operations = Math.ceil(settingOf(options, ELEMENTS) / (1 - readShare));
-  return keyedGenerator({
-    keys: settingOf(options, KEYS),
-    options,
-    random,
-    source: (key) => {
-      let next = 0;
-      return limit(
-        operations,
-        mix(
-          [
-            { weight: readShare, source: each(() => ({ f: read, key, value: null })) },
-            { weight: 1 - readShare, source: each(() => ({ f: put, key, value: next++ })) },
-          ],
-          random,
-        ),
-      );
-    },
-    lookAt: (key) => [{ f: read, key, value: null }],
-  });
+interface GrowingCollections extends Pick<Workload, 'name' | 'about' | 'finds' | 'model'> {
+  /** The function that adds an element. */
+  readonly put: string;
+  /** The function that returns all elements. */
+  readonly read: string;
 }
 
-export const GROWING_SETTINGS: readonly WorkloadSetting[] = [READ_SHARE, KEYS, ELEMENTS];
+/**
+ * Creates a workload on grow-only collections of unique elements. Every read returns the entire
+ * collection, so each collection is replaced after a limited number of elements to keep the history
+ * size linear.
+ */
+export function growingWorkload({ put, read, ...named }: GrowingCollections): Workload {
+  const readAll = (key: string): Invocation => ({ f: read, key, value: null });
+  const lookAt = (key: string): readonly Invocation[] => [readAll(key)];
+  return {
+    ...named,
+    functions: [read, put],
+    mutations: [put],
+    settings: [READ_SHARE, KEYS, ELEMENTS],
+    effects({ f, value }, ok) {
+      if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];
+      return Array.isArray(ok.value) ? ok.value.map((one) => ({ type: 'read', value: one })) : [];
+    },
+    finalReadsFor: lookAt,
+    generator(options, random) {
+      const readShare = settingOf(options, READ_SHARE);
+      const operations = Math.ceil(settingOf(options, ELEMENTS) / (1 - readShare));
+      return keyedGenerator(options, random, {
+        source: (key) => {
+          let next = 0;
+          const add = (): Invocation => ({ f: put, key, value: next++ });
+          const all = either(readShare, () => readAll(key), add, random);
+          return limit(operations, all);
+        },
+        lookAt,
+      });
+    },
+  };
+}
 
-/** Returns the element that an operation added, or all elements that it read. */
-export const growingEffects: NonNullable<Workload['effects']> = ({ f, value }, ok) => {
-  if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];
-  return Array.isArray(ok.value) ? ok.value.map((one) => ({ type: 'read', value: one })) : [];
-};
+/** Appends to lists. A read returns the entire list, which reveals the order of the appends. */
+export const append: Workload = growingWorkload({
+  name: 'append',
+  about: 'appends to lists and reads each list in full',
+  finds: 'lost, duplicated or reordered elements, stale reads',
+  model: 'append-list',
+  put: 'append',
+  read: 'read',
+});
+
+export const set: Workload = growingWorkload({
+  name: 'set',
+  about: 'adds elements to sets and reads each set in full',
+  finds: 'lost or spurious elements, stale reads',
+  model: 'set',
+  put: 'add',
+  read: 'read',
+});

@@ -1,23 +1,17 @@
 import type { Workload } from '../src/contracts/workload.ts';
-import { append } from './append.ts';
+import { append, set } from './elements.ts';
 import { bank } from './bank.ts';
 import { churn } from './churn.ts';
 import { counter } from './counter.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kv } from './kv.ts';
-import { listAppend } from './list-append.ts';
+import { listAppend, rwTransactions, longFork, writeSkew } from './isolation.ts';
 import { lock } from './lock.ts';
-import { longFork } from './long-fork.ts';
 import { queue } from './queue.ts';
-import { register } from './register.ts';
-import { rwRegister } from './rw-register.ts';
-import { rwTransactions } from './rw-transactions.ts';
-import { sessions } from './sessions.ts';
-import { set } from './set.ts';
+import { register, rwRegister, sessions } from './register.ts';
 import { staleness } from './staleness.ts';
 import { txn } from './txn.ts';
 import { watch } from './watch.ts';
-import { writeSkew } from './write-skew.ts';
 
 export { resolveWorkloadSettings } from './settings.ts';
 

@@ -49,7 +49,7 @@ interface IsolationPattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
 }
 
 /** Transactions of random length that read and write random active keys. */
-export const RANDOM_ACCESSES: Pick<IsolationPattern, 'settings' | 'draw'> = {
+const RANDOM_ACCESSES: Pick<IsolationPattern, 'settings' | 'draw'> = {
   settings: [READ_SHARE, KEYS, LENGTH],
   draw: (options, random) =>
     Array.from({ length: random.integer(1, settingOf(options, LENGTH)) }, () => ({
@@ -62,7 +62,7 @@ export const RANDOM_ACCESSES: Pick<IsolationPattern, 'settings' | 'draw'> = {
  * Creates a workload of multi-key transactions. No value is written twice to a key, so a read
  * identifies the transaction that it saw. Every written key is read at the end.
  */
-export function isolationWorkload({ draw, settings, ...named }: IsolationPattern): Workload {
+function isolationWorkload({ draw, settings, ...named }: IsolationPattern): Workload {
   const writeKind = named.model === 'list-append' ? 'append' : 'w';
   return {
     ...named,
@@ -136,3 +136,70 @@ class ActiveKeys {
     this.#bySlot.set(slot, { name: `k${this.#count++}`, writes: 0, accesses: 0 });
   }
 }
+
+/** A read returns an entire list and so reveals the order of all appends to it. */
+export const listAppend: Workload = isolationWorkload({
+  name: 'list-append',
+  about: 'transactions that append to several lists and read them',
+  finds: 'isolation anomalies: dirty reads, lost updates, read skew, write skew, stale reads',
+  model: 'list-append',
+  ...RANDOM_ACCESSES,
+});
+
+/** A write hides the one before it, so the checker has to infer the order of writes. */
+export const rwTransactions: Workload = isolationWorkload({
+  name: 'rw-transactions',
+  about: 'transactions that read and overwrite several registers',
+  finds: 'isolation anomalies, mainly lost updates, in stores that cannot append',
+  model: 'rw-transactions',
+  ...RANDOM_ACCESSES,
+});
+
+const KEYS_READ: WorkloadSetting = { ...KEYS, fallback: 4, min: 2, max: 32 };
+
+/**
+ * Writers append to one key, and readers read all active keys. In a long fork two readers see two
+ * writes in opposite orders, which snapshot isolation forbids.
+ */
+export const longFork: Workload = isolationWorkload({
+  name: 'long-fork',
+  about: 'transactions that append to one list, and others that read all lists at once',
+  finds: 'readers that disagree on the order of independent writes',
+  model: 'list-append',
+  settings: [READ_SHARE, KEYS_READ],
+  draw(options, random) {
+    const slots = Array.from({ length: settingOf(options, KEYS_READ) }, (_, slot) => slot);
+    return random.float() < settingOf(options, READ_SHARE)
+      ? random.shuffle(slots).map((slot) => ({ type: 'read', slot }))
+      : [{ type: 'write', slot: random.pick(slots) }];
+  },
+});
+
+const PAIRS: WorkloadSetting = {
+  name: 'pairs',
+  what: 'the number of key pairs that are active at a time',
+  fallback: 4,
+  min: 1,
+  max: 128,
+  isWhole: true,
+};
+
+/**
+ * Each transaction reads both keys of a pair and appends to one. In a write skew two of them write
+ * different keys and neither sees the other: snapshot isolation allows it, serializability does not.
+ */
+export const writeSkew: Workload = isolationWorkload({
+  name: 'write-skew',
+  about: 'transactions that read a pair of lists and append to one of them',
+  finds: "two transactions that both commit though neither saw the other's write",
+  model: 'list-append',
+  settings: [PAIRS],
+  draw(options, random) {
+    const first = 2 * random.integer(0, settingOf(options, PAIRS) - 1);
+    return [
+      { type: 'read', slot: first },
+      { type: 'read', slot: first + 1 },
+      { type: 'write', slot: first + random.integer(0, 1) },
+    ];
+  },
+});

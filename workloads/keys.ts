@@ -7,6 +7,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import { KeyRotation } from './generator/key-rotation.ts';
 import type { Random } from '../src/lib/prng.ts';
+import { settingOf } from './settings.ts';
 
 /** The number of keys that are read at the end, unless more are active. */
 const FINAL_KEYS = 32;
@@ -30,10 +31,8 @@ export const KEYS: WorkloadSetting = {
 
 /** The options of a workload on independent objects, each of which is one key. */
 export interface KeyedWorkloadOptions {
-  /** The number of objects that are active at a time. */
-  readonly keys: number;
-  readonly options: WorkloadOptions;
-  readonly random: Random;
+  /** The number of objects that are active at a time. The default is the `keys` setting. */
+  readonly keys?: number;
   /** Creates the operations of one object. Each must carry the object's key. */
   readonly source: (key: string) => OperationSource;
   /** Returns the final operations on an object, which are sent to every node at the end. */
@@ -51,8 +50,13 @@ export interface KeyedWorkloadOptions {
  * violations: hot keys, which all clients use at once, and cold keys, which live for seconds and so
  * span a fault.
  */
-export function keyedGenerator(keyed: KeyedWorkloadOptions): Generator {
-  const { keys, options, random, source, lookAt, finalKeys = FINAL_KEYS, finished } = keyed;
+export function keyedGenerator(
+  options: WorkloadOptions,
+  random: Random,
+  keyed: KeyedWorkloadOptions,
+): Generator {
+  const { source, lookAt, finalKeys = FINAL_KEYS, finished } = keyed;
+  const keys = keyed.keys ?? settingOf(options, KEYS);
   const rotation = new KeyRotation(
     {
       weights: Array.from({ length: keys }, (_, i) => 1 / (i + 1) ** 2),

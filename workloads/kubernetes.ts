@@ -7,7 +7,7 @@ import type {
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { invoke } from './generator/draws.ts';
+import { invoke } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
@@ -62,11 +62,10 @@ export const kubernetes: Workload = {
     const names = Array.from({ length: settingOf(options, OBJECTS) }, (_, i) => `pod-${i}`);
     const sources = new Map<string, Controllers>();
     const keys = settingOf(options, NAMESPACES);
-    return keyedGenerator({
+    const keyOps = Math.min(options.keyOps, OPERATIONS_MAX);
+    return keyedGenerator({ ...options, keyOps }, random, {
       keys,
       finalKeys: 2 * keys,
-      options: { ...options, keyOps: Math.min(options.keyOps, OPERATIONS_MAX) },
-      random,
       source(key) {
         const source = new Controllers(key, names, random);
         sources.set(key, source);

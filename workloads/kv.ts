@@ -1,7 +1,6 @@
 import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
 import type {
-  Effect,
   OperationSource,
   Workload,
   WorkloadOptions,
@@ -9,10 +8,9 @@ import type {
 } from '../src/contracts/workload.ts';
 import { atMost, each, limit } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
-import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
-import { ValueGenerator } from './register-keys.ts';
+import { singleValueEffects, ValueGenerator } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The fractions of the mutations on keys without appends. */
@@ -48,31 +46,15 @@ export const kv: Workload = {
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   mutations: ['put', 'delete', 'cas', 'append'],
   settings: [READ_SHARE, KEYS, APPENDED_SHARE],
-  effects: ({ f, value }, ok): readonly Effect[] => {
-    switch (f) {
-      case 'get':
-        return [{ type: 'read', value: ok.value }];
-      case 'put':
-        return [{ type: 'wrote', value }];
-      case 'cas':
-        if (ok.applied === false || !Array.isArray(value)) return [];
-        return [{ type: 'wrote', value: defined(value[1], 'a CAS has a new value') }];
-      default:
-        // The value after an append is unknown, and a read cannot identify which delete it saw.
-        return [];
-    }
-  },
+  // The value after an append is unknown, and a read cannot identify which delete it saw.
+  effects: singleValueEffects({ read: 'get', write: 'put' }),
   finalReadsFor: (key) => [GET(key)],
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE);
     const appendedShare = settingOf(options, APPENDED_SHARE);
-    return keyedGenerator({
-      keys: settingOf(options, KEYS),
-      options,
-      random,
+    return keyedGenerator(options, random, {
       source: (key) => {
         const isAppended = random.float() < appendedShare;
-        const all = operations(key, { readShare, isAppended, options, random });
+        const all = operations(key, isAppended, options, random);
         if (!isAppended) return all;
         return limit(APPENDED_OPS_MAX, atMost(APPENDED_CLIENTS_MAX, all));
       },
@@ -83,14 +65,11 @@ export const kv: Workload = {
 
 function operations(
   key: string,
-  keyOptions: {
-    readonly readShare: number;
-    readonly isAppended: boolean;
-    readonly options: WorkloadOptions;
-    readonly random: Random;
-  },
+  isAppended: boolean,
+  options: WorkloadOptions,
+  random: Random,
 ): OperationSource {
-  const { readShare, isAppended, options, random } = keyOptions;
+  const readShare = settingOf(options, READ_SHARE);
   const numbers = new ValueGenerator(options, random);
   /** Returns a unique string: a letter for the writing function, a number and a trailing space. */
   const text = (letter: string): string => `${letter}${numbers.draw()} `;

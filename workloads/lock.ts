@@ -7,7 +7,7 @@ import type {
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { DONE, invoke } from './generator/draws.ts';
+import { DONE, invoke } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
@@ -61,10 +61,7 @@ export const lock: Workload = {
     const share = settingOf(options, EXPIRING_SHARE);
     const leaseMs = settingOf(options, LEASE_MS);
     const leases = new Map<string, number | null>();
-    return keyedGenerator({
-      keys: settingOf(options, KEYS),
-      options,
-      random,
+    return keyedGenerator(options, random, {
       source: (key) => {
         const lease = random.float() < share ? leaseMs : null;
         leases.set(key, lease);

@@ -1,7 +1,6 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { each } from './generator/base.ts';
-import { mix } from './generator/mix.ts';
+import { either } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
@@ -39,17 +38,13 @@ export const queue: Workload = {
   },
   finalReadsFor: (key) => [DEQUEUE(key)],
   generator(options, random) {
-    const keys = settingOf(options, KEYS);
     const enqueueShare = settingOf(options, ENQUEUE_SHARE);
     const lengths = new Map<string, { most: number }>();
-    return keyedGenerator({
-      keys,
-      options,
-      random,
+    return keyedGenerator(options, random, {
       source: (key) => {
         const queueLength = { most: 0 };
         lengths.set(key, queueLength);
-        return operations(key, { enqueueShare, queueLength, random });
+        return operations(key, enqueueShare, queueLength, random);
       },
       // Dequeue once more than the possible length, so that the last dequeue finds the queue empty.
       lookAt: (key) => {
@@ -62,32 +57,20 @@ export const queue: Workload = {
   },
 };
 
-/**
- * @param queueOptions - `length.most` is the upper bound on the queue's length, which this source
- *   updates
- */
+/** @param queueLength - the upper bound on the queue's length, which this source updates */
 function operations(
   key: string,
-  queueOptions: {
-    readonly enqueueShare: number;
-    readonly queueLength: { most: number };
-    readonly random: Random;
-  },
+  enqueueShare: number,
+  queueLength: { most: number },
+  random: Random,
 ): OperationSource {
-  const { enqueueShare, queueLength, random } = queueOptions;
   let next = 0;
   const enqueue = (): Invocation => {
     queueLength.most++;
     return { f: 'enqueue', key, value: next++ };
   };
   return {
-    ...mix(
-      [
-        { weight: enqueueShare, source: each(enqueue) },
-        { weight: 1 - enqueueShare, source: each(() => DEQUEUE(key)) },
-      ],
-      random,
-    ),
+    ...either(enqueueShare, enqueue, () => DEQUEUE(key), random),
     completed(_, invocation, completion) {
       if (invocation.key !== key) return;
       const isTaken =

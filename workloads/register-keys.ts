@@ -1,14 +1,9 @@
 import type { Invocation } from '../src/contracts/client.ts';
-import type {
-  Effect,
-  Generator,
-  OperationSource,
-  Workload,
-  WorkloadOptions,
-} from '../src/contracts/workload.ts';
+import type { Workload, WorkloadOptions } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { keyedGenerator } from './keys.ts';
+
+type Effects = NonNullable<Workload['effects']>;
 
 /** The number of written values per key that are remembered for CAS. */
 const VALUES_REMEMBERED = 8;
@@ -44,32 +39,15 @@ export class ValueGenerator {
   }
 }
 
-/**
- * Makes operations on independent registers, a few of which are active at a time.
- *
- * @param source - makes the operations of one key
- */
-export function registers(
-  { keys, options, random }: { keys: number; options: WorkloadOptions; random: Random },
-  source: (key: string) => OperationSource,
-): Generator {
-  return keyedGenerator({ keys, options, random, source, lookAt: finalRead });
-}
-
 /** Returns the value that a write or an applied CAS wrote, or that a read returned. */
-export const registerEffects: NonNullable<Workload['effects']> = (
-  { f, value },
-  ok,
-): readonly Effect[] => {
-  switch (f) {
-    case 'read':
-      return [{ type: 'read', value: ok.value }];
-    case 'write':
-      return [{ type: 'wrote', value }];
-    case 'cas':
-      if (ok.applied === false || !Array.isArray(value)) return [];
-      return [{ type: 'wrote', value: defined(value[1], 'a CAS has a new value') }];
-    default:
-      return [];
-  }
-};
+export const registerEffects: Effects = singleValueEffects({ read: 'read', write: 'write' });
+
+/** Like `registerEffects`, for a workload with other names for its read and write functions. */
+export function singleValueEffects({ read, write }: Record<'read' | 'write', string>): Effects {
+  return ({ f, value }, ok) => {
+    if (f === read) return [{ type: 'read', value: ok.value }];
+    if (f === write) return [{ type: 'wrote', value }];
+    if (f !== 'cas' || ok.applied === false || !Array.isArray(value)) return [];
+    return [{ type: 'wrote', value: defined(value[1], 'a CAS has a new value') }];
+  };
+}

@@ -4,8 +4,7 @@ import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Generator, Workload, WorkloadOptions } from '../src/contracts/workload.ts';
 import { makeRandom } from '../src/lib/prng.ts';
-import { register } from './register.ts';
-import { rwRegister } from './rw-register.ts';
+import { register, rwRegister } from './register.ts';
 
 const options: WorkloadOptions = { keyOps: 20, concurrency: 10, values: undefined };
 

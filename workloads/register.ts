@@ -1,11 +1,11 @@
 import type { Invocation } from '../src/contracts/client.ts';
-import type { Generator, Workload, WorkloadOptions } from '../src/contracts/workload.ts';
+import type { OperationSource, Workload } from '../src/contracts/workload.ts';
 import { each } from './generator/base.ts';
-import { mix } from './generator/mix.ts';
+import { mix, either } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, READ_SHARE } from './keys.ts';
-import { ValueGenerator, READ, finalRead, registerEffects, registers } from './register-keys.ts';
+import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { ValueGenerator, READ, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The fraction of mutations that are writes. The rest are CAS operations. */
@@ -24,31 +24,67 @@ export const register: Workload = {
   settings: [READ_SHARE, KEYS],
   effects: registerEffects,
   finalReadsFor: finalRead,
-  generator: registerOperations,
+  generator(options, random) {
+    const readShare = settingOf(options, READ_SHARE);
+    const source = (key: string): OperationSource => {
+      const values = new ValueGenerator(options, random);
+      const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
+      return mix(
+        [
+          { weight: readShare, source: each(() => READ(key)) },
+          { weight: (1 - readShare) * WRITE_SHARE, source: each(write) },
+          {
+            weight: (1 - readShare) * (1 - WRITE_SHARE),
+            // Before the first write, a CAS has no known value to expect, so write instead.
+            source: each(() => (values.recent.length === 0 ? write() : cas(key, values, random))),
+          },
+        ],
+        random,
+      );
+    };
+    return keyedGenerator(options, random, { source, lookAt: finalRead });
+  },
 };
-
-export function registerOperations(options: WorkloadOptions, random: Random): Generator {
-  const readShare = settingOf(options, READ_SHARE);
-  return registers({ keys: settingOf(options, KEYS), options, random }, (key) => {
-    const values = new ValueGenerator(options, random);
-    const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-    return mix(
-      [
-        { weight: readShare, source: each(() => READ(key)) },
-        { weight: (1 - readShare) * WRITE_SHARE, source: each(write) },
-        {
-          weight: (1 - readShare) * (1 - WRITE_SHARE),
-          // Before the first write, a CAS has no known value to expect, so write instead.
-          source: each(() => (values.recent.length === 0 ? write() : cas(key, values, random))),
-        },
-      ],
-      random,
-    );
-  });
-}
 
 function cas(key: string, values: ValueGenerator, random: Random): Invocation {
   const latest = defined(values.recent.at(-1), 'a value has been drawn');
   const from = random.float() < LATEST_SHARE ? latest : random.pick(values.recent);
   return { f: 'cas', key, value: [from, values.draw()] };
 }
+
+/** Independent registers with reads and writes only, for stores without compare-and-set. */
+export const rwRegister: Workload = {
+  name: 'rw-register',
+  about: 'reads and writes of single values, for stores without compare-and-set',
+  finds: 'stale reads, lost writes',
+  model: 'register',
+  functions: ['read', 'write'],
+  mutations: ['write'],
+  settings: [READ_SHARE, KEYS],
+  effects: registerEffects,
+  finalReadsFor: finalRead,
+  generator(options, random) {
+    const readShare = settingOf(options, READ_SHARE);
+    const source = (key: string): OperationSource => {
+      const values = new ValueGenerator(options, random);
+      const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
+      return either(readShare, () => READ(key), write, random);
+    };
+    return keyedGenerator(options, random, { source, lookAt: finalRead });
+  },
+};
+
+/**
+ * Registers whose clients use sessions: a client retries a timed-out request with the same sequence
+ * number until it gets a response.
+ *
+ * The history records this as one long operation. A store that applies a retry twice is exposed,
+ * because an old value reappears or an applied compare-and-set is reported as failed.
+ */
+export const sessions: Workload = {
+  ...register,
+  name: 'sessions',
+  about: 'like register, but clients retry timed-out requests within a session',
+  finds: 'retried requests that take effect twice or get a different response',
+  inSessions: true,
+};

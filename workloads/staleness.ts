@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type { DrawRequest, Draw, Generator, Workload } from '../src/contracts/workload.ts';
-import { invoke } from './generator/draws.ts';
+import { invoke } from './generator/base.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { READ, finalRead, registerEffects } from './register-keys.ts';

@@ -1,6 +1,16 @@
 import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
-import type { WorkloadSetting } from '../src/contracts/workload.ts';
+import type {
+  Effect,
+  Workload,
+  WorkloadOptions,
+  WorkloadSetting,
+} from '../src/contracts/workload.ts';
+import type { Random } from '../src/lib/prng.ts';
+import { limit } from './generator/base.ts';
+import { either } from './generator/mix.ts';
+import { keyedGenerator, READ_SHARE } from './keys.ts';
+import { settingOf } from './settings.ts';
 
 export const GROUP_OPS: WorkloadSetting = {
   name: 'groupOps',
@@ -17,7 +27,7 @@ export type MicroOp = readonly [kind: string, letter: string, value: Json];
 export const READ = (letter: string): MicroOp => ['read', letter, null];
 
 /** @param key - the name of the key group, whose keys the micro-operations name by letter */
-export function transaction(key: string, parts: readonly MicroOp[]): Invocation {
+function transaction(key: string, parts: readonly MicroOp[]): Invocation {
   return { f: 'txn', key, value: parts };
 }
 
@@ -26,6 +36,66 @@ export function microOpsOf(value: Json): readonly MicroOp[] {
 }
 
 /** Returns the letters that name the keys of a group. */
-export function lettersOf(count: number): readonly string[] {
+function lettersOf(count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => String.fromCodePoint(97 + i));
+}
+
+/** Draws the mutating transactions on one key group, based on its last known values. */
+export interface KeyGroup {
+  draw(): readonly MicroOp[];
+  /** Called with the result of each applied transaction. */
+  observe(parts: readonly MicroOp[]): void;
+}
+
+interface KeyGroupPattern extends Pick<
+  Workload,
+  'name' | 'about' | 'finds' | 'isolationBy' | 'settings'
+> {
+  /** The setting for the number of keys per group. */
+  readonly size: WorkloadSetting;
+  /** Returns the value by which an effect identifies a write. */
+  readonly effectValue: (letter: string, value: Json) => Json;
+  readonly createGroup: (
+    letters: readonly string[],
+    options: WorkloadOptions,
+    random: Random,
+  ) => KeyGroup;
+}
+
+/** Creates a workload of transactions on independent key groups. A read covers a whole group. */
+export function keyGroupWorkload(pattern: KeyGroupPattern): Workload {
+  const { size, effectValue, createGroup, ...named } = pattern;
+  return {
+    ...named,
+    model: 'txn-kv',
+    functions: ['txn'],
+    mutations: ['txn'],
+    effects({ value }, ok) {
+      if (ok.applied === false) return [];
+      return microOpsOf(ok.value ?? value).flatMap(([kind, letter, one]): readonly Effect[] => {
+        if (one === null || kind === 'if') return [];
+        return [{ type: kind === 'read' ? 'read' : 'wrote', value: effectValue(letter, one) }];
+      });
+    },
+    finalReadsFor: (key) => [transaction(key, lettersOf(size.fallback).map(READ))],
+    generator(options, random) {
+      const letters = lettersOf(settingOf(options, size));
+      const readAll = (key: string): Invocation => transaction(key, letters.map(READ));
+      return keyedGenerator(options, random, {
+        source: (key) => {
+          const group = createGroup(letters, options, random);
+          const change = (): Invocation => transaction(key, group.draw());
+          const all = either(settingOf(options, READ_SHARE), () => readAll(key), change, random);
+          return {
+            ...limit(settingOf(options, GROUP_OPS), all),
+            completed(_, invocation, completion) {
+              if (invocation.key !== key || completion.type !== 'ok') return;
+              if (completion.applied !== false) group.observe(microOpsOf(completion.value));
+            },
+          };
+        },
+        lookAt: (key) => [readAll(key)],
+      });
+    },
+  };
 }

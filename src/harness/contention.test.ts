@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { queue } from '../../workloads/queue.ts';
 import { register } from '../../workloads/register.ts';
-import { set } from '../../workloads/set.ts';
+import { set } from '../../workloads/elements.ts';
 import type { Json } from '../../checker/index.ts';
 import type { Completion } from '../contracts/client.ts';
 import { nodeId } from '../contracts/names.ts';

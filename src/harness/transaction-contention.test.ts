@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listAppend } from '../../workloads/list-append.ts';
+import { listAppend } from '../../workloads/isolation.ts';
 import type { Json } from '../../checker/index.ts';
 import { checkGates } from './gates/gates.ts';
 import { TransactionContention } from './transaction-contention.ts';

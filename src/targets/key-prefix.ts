@@ -17,14 +17,12 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
     key.startsWith(prefix) ? key.slice(prefix.length) : key;
   return {
     ...target,
-    ...(requests === undefined
-      ? {}
-      : {
-          requests: {
-            buildRequest: (invocation, options) =>
-              requests.buildRequest(addPrefix(invocation), options),
-          },
-        }),
+    ...(requests !== undefined && {
+      requests: {
+        buildRequest: (invocation, options) =>
+          requests.buildRequest(addPrefix(invocation), options),
+      },
+    }),
     connect(url, options) {
       const client = target.connect(url, options);
       return {

@@ -1,6 +1,5 @@
 import type { Invocation } from '../../src/contracts/client.ts';
 import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
-import { DONE, invoke, WAIT_FOR_COMPLETION } from './draws.ts';
 
 /** Returns an endless source that calls `draw` for each operation. */
 export function each(draw: (request: DrawRequest) => Invocation): OperationSource {
@@ -53,4 +52,25 @@ export function forwardCompletions(
       for (const source of listeners) source.completed?.(process, invocation, completion);
     },
   };
+}
+
+/** A draw that makes the client wait. */
+type Wait = Extract<Draw, { type: 'wait' }>;
+
+export const DONE: Draw = { type: 'done' };
+
+/** Makes the client wait until any operation completes. */
+export const WAIT_FOR_COMPLETION: Wait = { type: 'wait', untilNs: Infinity, orCompletion: true };
+
+/** Combines two waits into one that ends with the earlier of them. */
+export function earlier(a: Wait, b: Wait): Wait {
+  return {
+    type: 'wait',
+    untilNs: Math.min(a.untilNs, b.untilNs),
+    orCompletion: a.orCompletion || b.orCompletion,
+  };
+}
+
+export function invoke(invocation: Invocation): Draw {
+  return { type: 'invoke', invocation };
 }

@@ -2,7 +2,7 @@ import type { Completion, Invocation } from '../../src/contracts/client.ts';
 import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
-import { DONE, earlier } from './draws.ts';
+import { DONE, earlier } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface KeyRotationOptions {

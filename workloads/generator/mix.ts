@@ -1,8 +1,8 @@
+import type { Invocation } from '../../src/contracts/client.ts';
 import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
-import { DONE, earlier } from './draws.ts';
-import { forwardCompletions } from './base.ts';
+import { DONE, earlier, each, forwardCompletions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface WeightedSource {
@@ -47,4 +47,18 @@ export function mix(shares: readonly WeightedSource[], random: Random): Operatio
     },
     ...forwardCompletions(shares.map(({ source }) => source)),
   };
+}
+
+/** Returns an endless source that draws `share` of its operations from `first`. */
+export function either(
+  share: number,
+  first: () => Invocation,
+  second: () => Invocation,
+  random: Random,
+): OperationSource {
+  const shares = [
+    { weight: share, source: each(first) },
+    { weight: 1 - share, source: each(second) },
+  ];
+  return mix(shares, random);
 }

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { freeze } from './freeze.ts';
+import { freeze } from './node-container.ts';
 
 const BUSY = new Error('OCI runtime pause failed: unable to freeze: unknown');
 

@@ -5,7 +5,6 @@ import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
 import { lastLines, logSize } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
-import { freeze } from './freeze.ts';
 import { ATTACH_STDIO } from './container-shell.ts';
 
 /** Time limit for a container to exit after SIGKILL, generous enough for a busy machine. */
@@ -196,4 +195,22 @@ const SIGNALS: ReadonlyMap<number, string> = new Map([
 
 function isNotRunning(error: unknown): boolean {
   return error instanceof Error && 'statusCode' in error && error.statusCode === 409;
+}
+
+const ATTEMPTS_MAX = 10;
+
+/**
+ * Pauses all processes of a container, with retries. With cgroup v1, freezing can fail on a busy
+ * machine while the processes fork; the engine then resumes them all.
+ */
+export async function freeze(container: Pick<Dockerode.Container, 'pause'>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await container.pause();
+      return;
+    } catch (error) {
+      const isBusy = error instanceof Error && error.message.includes('unable to freeze');
+      if (!isBusy || attempt === ATTEMPTS_MAX) throw error;
+    }
+  }
 }

@@ -107,18 +107,14 @@ export class PodLinks {
 
   async #cut(links: readonly Link[]): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    const healing = this.#heal(() => this.#healPacketFault(fault));
-    try {
+    const heal = this.#heal(() => this.#healPacketFault(fault));
+    return injectOrHeal(heal, async () => {
       // Stop the agents first, so that packets already in the kernel still arrive.
       await this.#eachAgent(links, (own) => ({ type: 'cut', fault, links: own }));
       this.#packetFaults.set(fault, { type: 'cut', links });
       await this.#updatePacketFilters(links);
       await this.#verifyCut(links);
-    } catch (error) {
-      await healing().catch(() => {});
-      throw error;
-    }
-    return { [Symbol.asyncDispose]: healing };
+    });
   }
 
   /** Makes a heal idempotent. A cluster that is shutting down has no links left to heal. */
@@ -144,13 +140,7 @@ export class PodLinks {
       await this.#updatePacketFilters(links);
     });
     this.#packetFaults.set(fault, { type: 'lose', links, probability });
-    try {
-      await this.#updatePacketFilters(links);
-    } catch (error) {
-      await heal().catch(() => {});
-      throw error;
-    }
-    return { [Symbol.asyncDispose]: heal };
+    return injectOrHeal(heal, () => this.#updatePacketFilters(links));
   }
 
   async #injectProxyFault(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
@@ -158,13 +148,9 @@ export class PodLinks {
     const heal = this.#heal(async () => {
       await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
     });
-    try {
-      await this.#eachAgent(links, (own) => ({ ...what, fault, links: own }));
-    } catch (error) {
-      await heal().catch(() => {});
-      throw error;
-    }
-    return { [Symbol.asyncDispose]: heal };
+    return injectOrHeal(heal, () =>
+      this.#eachAgent(links, (own) => ({ ...what, fault, links: own })),
+    );
   }
 
   async #healAll(): Promise<void> {
@@ -299,6 +285,20 @@ export class PodLinks {
       return { from: this.#options.pods.pod(from).node, to: this.#options.pods.pod(to).node };
     });
   }
+}
+
+/** Injects a fault whose disposal calls `heal`. A failed injection is healed immediately. */
+async function injectOrHeal(
+  heal: () => Promise<void>,
+  inject: () => Promise<unknown>,
+): Promise<AsyncDisposable> {
+  try {
+    await inject();
+  } catch (error) {
+    await heal().catch(() => {});
+    throw error;
+  }
+  return { [Symbol.asyncDispose]: heal };
 }
 
 function formatLink({ from, to }: Link): string {

@@ -52,7 +52,8 @@ async function removeEach<T>(
       try {
         await remove(one);
       } catch (error) {
-        const status = httpStatusOf(error);
+        const status =
+          error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
         if (status === 404) return undefined;
         // Another process is removing the resource, or the resource is still in use.
         if (error instanceof Error && (status === 409 || status === 403)) return error;
@@ -62,8 +63,4 @@ async function removeEach<T>(
     }),
   );
   return errors.find((error) => error !== undefined);
-}
-
-function httpStatusOf(error: unknown): unknown {
-  return error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
 }

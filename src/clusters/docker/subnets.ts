@@ -18,11 +18,8 @@ const SUBNET_COUNT = 2 ** (PREFIX - TEST_RANGE.prefix);
 export function parseSubnet(text: string): Subnet | undefined {
   const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(text);
   if (match === null) return undefined;
-  const [a, b, c, d, prefix] = match.slice(1).map(Number);
-  if (a === undefined || b === undefined || c === undefined || d === undefined) return undefined;
-  if (prefix === undefined || prefix > 32 || [a, b, c, d].some((byte) => byte > 255)) {
-    return undefined;
-  }
+  const [a = 0, b = 0, c = 0, d = 0, prefix = 0] = match.slice(1).map(Number);
+  if (prefix > 32 || [a, b, c, d].some((byte) => byte > 255)) return undefined;
   return { first: networkAddress(((a * 256 + b) * 256 + c) * 256 + d, prefix), prefix };
 }
 

@@ -104,9 +104,8 @@ export class WatchdogClient {
   async release(): Promise<void> {
     if (this.#isLost) return;
     this.#send({ type: 'release' });
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), RELEASE_LIMIT_MS);
+    using _timer = setTimeout(() => this.#child.kill('SIGKILL'), RELEASE_LIMIT_MS);
     await this.#exited.promise;
-    clearTimeout(timer);
   }
 
   #send(message: WatchdogRequest): void {
@@ -133,15 +132,11 @@ export class WatchdogClient {
   }
 
   async #withTimeout<T>(promise: Promise<T>, limitMs: number): Promise<T> {
-    const timer = setTimeout(() => {
+    using _timer = setTimeout(() => {
       this.#child.kill('SIGKILL');
       this.#markLost(`the watchdog did not respond within ${limitMs / 1000} s`);
     }, limitMs);
-    try {
-      return await promise;
-    } finally {
-      clearTimeout(timer);
-    }
+    return await promise;
   }
 
   #markLost(why: string): void {

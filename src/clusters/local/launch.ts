@@ -1,5 +1,7 @@
 import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdir, open, readdir, rename, stat } from 'node:fs/promises';
+import path from 'node:path';
+import type { FileControl } from '../../contracts/cluster.ts';
 import type { VersionChange } from '../../contracts/machine.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
 import type { LaunchableTarget, LaunchSpec } from '../../contracts/target.ts';
@@ -7,7 +9,6 @@ import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { nodeCommands } from './node-commands.ts';
-import { createLocalFileControl } from './node-files.ts';
 import {
   type ClaimedPorts,
   claimPorts,
@@ -102,7 +103,7 @@ async function launch(
   );
   mkdirSync(options.logDir, { recursive: true });
   for (const { node } of layout.nodes) {
-    mkdirSync(join(options.dataDir, node), { recursive: true });
+    mkdirSync(path.join(options.dataDir, node), { recursive: true });
   }
   options.signal?.throwIfAborted();
   const cluster = opening.use(
@@ -137,7 +138,7 @@ function launchSpecs(
       options.target.launch({
         node,
         clusterId: options.clusterId,
-        dataDir: join(options.dataDir, node),
+        dataDir: path.join(options.dataDir, node),
         host: HOST,
         clientPort,
         peerPort,
@@ -148,14 +149,12 @@ function launchSpecs(
             host: HOST,
             port: isDirect ? peer.peerPort : linkPort(layout, node, peer.node),
           })),
-        ...(isDirect
-          ? {}
-          : {
-              common: {
-                proxy: `socks5://${node}:gong@${HOST}:${layout.dialerPort}`,
-                hosts: Object.fromEntries(names.map((name) => [name, commonHost(names, name)])),
-              },
-            }),
+        ...(!isDirect && {
+          common: {
+            proxy: `socks5://${node}:gong@${HOST}:${layout.dialerPort}`,
+            hosts: Object.fromEntries(names.map((name) => [name, commonHost(names, name)])),
+          },
+        }),
         initial,
         settings: options.settings,
         ...(version === undefined ? {} : { version }),
@@ -167,4 +166,46 @@ function launchSpecs(
 function linkPort(layout: PortLayout, from: NodeId, to: NodeId): number {
   const link = layout.links.find((entry) => entry.from === from && entry.to === to);
   return defined(link, `the layout has a link ${from}->${to}`).port;
+}
+
+/**
+ * Gives access to local nodes' files. Removed files are stashed in `<node>.away`.
+ *
+ * @param dataDir - contains one directory per node, named after the node
+ */
+export function createLocalFileControl(dataDir: string): FileControl {
+  return {
+    async open(node) {
+      const root = path.join(dataDir, node);
+      const stash = path.join(dataDir, `${node}.away`);
+      const move = async (file: string, from: string, to: string): Promise<void> => {
+        await mkdir(path.dirname(path.join(to, file)), { recursive: true });
+        await rename(path.join(from, file), path.join(to, file));
+      };
+      return {
+        async list() {
+          const found = await readdir(root, { recursive: true, withFileTypes: true });
+          const files = found.filter((entry) => entry.isFile());
+          return Promise.all(
+            files.map(async ({ parentPath, name }) => {
+              const file = path.join(parentPath, name);
+              return { path: path.relative(root, file), bytes: (await stat(file)).size };
+            }),
+          );
+        },
+        async read(file, at, length) {
+          await using handle = await open(path.join(root, file), 'r');
+          const { bytesRead, buffer } = await handle.read(new Uint8Array(length), 0, length, at);
+          return buffer.subarray(0, bytesRead);
+        },
+        async write(file, at, bytes) {
+          await using handle = await open(path.join(root, file), 'r+');
+          await handle.write(bytes, 0, bytes.length, at);
+        },
+        moveAside: (file) => move(file, root, stash),
+        restore: (file) => move(file, stash, root),
+        [Symbol.asyncDispose]: async () => {},
+      };
+    },
+  };
 }

@@ -14,7 +14,9 @@ const CONFLICTING_ADDRESSES = [
  * on Linux, and without root only for the same user's processes.
  */
 export async function describePortOwner(port: number): Promise<string | undefined> {
-  const inode = await socketInode(port);
+  const all = await sockets(port);
+  // Without a listening socket, a connection may have this local port.
+  const inode = (all.find((socket) => socket.state === LISTEN) ?? all[0])?.inode;
   if (inode === undefined) return undefined;
   const pid = await pidWithSocket(inode);
   if (pid === undefined) return undefined;
@@ -26,12 +28,6 @@ export async function describePortOwner(port: number): Promise<string | undefine
 /** Returns whether a socket listens on the port, without connecting. Always false outside Linux. */
 export async function hasListener(port: number): Promise<boolean> {
   return (await sockets(port)).some((socket) => socket.state === LISTEN);
-}
-
-/** Returns the inode of the listening socket, or else of a connection with this local port. */
-async function socketInode(port: number): Promise<string | undefined> {
-  const all = await sockets(port);
-  return (all.find((socket) => socket.state === LISTEN) ?? all[0])?.inode;
 }
 
 /** Returns the rows of /proc/net/tcp and tcp6 with this local port (see proc_pid_net(5)). */

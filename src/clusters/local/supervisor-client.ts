@@ -161,25 +161,17 @@ export class SupervisorClient implements AsyncDisposable {
 
   async #dispose(): Promise<void> {
     this.#isShuttingDown = true;
+    const waitForExit = (): Promise<void> =>
+      withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not exit');
     try {
       await this.request({ type: 'stop', graceMs: STOP_GRACE_MS });
-      await withTimeLimit(
-        this.#exited.promise,
-        LAST_RESORT_LIMIT_MS,
-        'the supervisor did not exit',
-      );
+      await waitForExit();
     } catch {
       // The supervisor is dead, hung or failed to stop a node, so kill the processes by pid.
       if (this.#exitText === undefined) this.#child.kill('SIGKILL');
     }
     await this.#killLeftovers();
-    if (this.#child.pid !== undefined) {
-      await withTimeLimit(
-        this.#exited.promise,
-        LAST_RESORT_LIMIT_MS,
-        'the supervisor did not exit',
-      );
-    }
+    if (this.#child.pid !== undefined) await waitForExit();
   }
 
   #receive(message: SupervisorMessage): void {

@@ -13,12 +13,8 @@ export async function withTimeLimit<T>(
   what: string,
 ): Promise<T> {
   const limit = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
+  using _timer = setTimeout(() => {
     limit.reject(new TimeLimitError(`${what} within ${limitMs / 1000} s`));
   }, limitMs);
-  try {
-    return await Promise.race([promise, limit.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+  return await Promise.race([promise, limit.promise]);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listAppend } from '../../../workloads/list-append.ts';
+import { listAppend } from '../../../workloads/isolation.ts';
 import { register } from '../../../workloads/register.ts';
 import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';

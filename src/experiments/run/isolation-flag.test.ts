@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listAppend } from '../../../workloads/list-append.ts';
+import { listAppend } from '../../../workloads/isolation.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { selectIsolationLevel, applyIsolationFlag } from './isolation-flag.ts';
 import { readRunConfig, type RunFlags } from './options.ts';

@@ -12,15 +12,15 @@ interface KeyEntry {
   readonly holder?: { readonly session: string; readonly lockIndex: number };
 }
 
+type ApiFailure = { readonly type: 'refused' | 'unknown'; readonly error: string };
 type ApiResult =
-  | { readonly type: 'answer'; readonly status: number; readonly body: string }
-  | { readonly type: 'refused' | 'unknown'; readonly error: string };
+  { readonly type: 'answer'; readonly status: number; readonly body: string } | ApiFailure;
 
 /** The entries that a transaction returned, or the reason for its rollback. */
 type TransactionResult =
   | { readonly type: 'committed'; readonly results: readonly TxnResult[] }
   | { readonly type: 'rolled-back'; readonly error: string }
-  | Exclude<ApiResult, { readonly type: 'answer' }>;
+  | ApiFailure;
 
 interface TxnResult {
   readonly KV?: { readonly LockIndex?: unknown };
@@ -39,11 +39,7 @@ export class ConsulApi {
     this.#connection = connection;
   }
 
-  async entry(
-    key: string,
-    readMode: string,
-    endMs: number,
-  ): Promise<KeyEntry | Exclude<ApiResult, { readonly type: 'answer' }>> {
+  async entry(key: string, readMode: string, endMs: number): Promise<KeyEntry | ApiFailure> {
     const mode = readMode === 'default' ? '' : `?${readMode}`;
     const reply = await this.send({ method: 'GET', path: `${keyPath(key)}${mode}` }, endMs);
     if (reply.type !== 'answer') return reply;
@@ -92,10 +88,7 @@ export function keyPath(key: string): string {
 }
 
 /** An unparsable response leaves the outcome unknown. */
-export function unexpectedResponse(body: string): {
-  readonly type: 'unknown';
-  readonly error: string;
-} {
+export function unexpectedResponse(body: string): ApiFailure {
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 

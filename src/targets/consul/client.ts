@@ -7,6 +7,8 @@ import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
 import { ConsulLocks } from './locks.ts';
 
+type CasCommand = Extract<Extract<Call, { type: 'command' }>['command'], { type: 'cas' }>;
+
 export const MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
 const TARGET = { target: 'consul', code: 'GONG-E404', models: MODELS };
 
@@ -32,10 +34,7 @@ export function connectTo(
   return {
     async invoke(invocation, deadlineNs) {
       const call = toStoreCall(model, invocation);
-      const attempted =
-        call === undefined
-          ? undefined
-          : requests.attempt(call, performance.now() + deadlineNs / 1e6);
+      const attempted = call && requests.attempt(call, performance.now() + deadlineNs / 1e6);
       if (attempted === undefined) throw unsupportedOperationError(invocation, model, TARGET);
       return outcomeToCompletion(model, invocation, await attempted);
     },
@@ -88,14 +87,7 @@ class ConsulOperations {
    * Consul compares modify indexes instead of values, so the value is read first. The read is
    * always `consistent`, because a mismatch is recorded as an observation. Nothing is retried.
    */
-  async #compareAndSet(
-    {
-      key,
-      from,
-      to,
-    }: { readonly key: string; readonly from: string | null; readonly to: string | null },
-    endMs: number,
-  ): Promise<AttemptOutcome> {
+  async #compareAndSet({ key, from, to }: CasCommand, endMs: number): Promise<AttemptOutcome> {
     const read = await this.#api.entry(key, 'consistent', endMs);
     // Only the read failed, so the key was certainly not changed.
     if ('error' in read)

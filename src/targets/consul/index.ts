@@ -1,11 +1,18 @@
 import { fileURLToPath } from 'node:url';
+import type {
+  NodeStatus,
+  Role,
+  ConsistencyPromise,
+  LaunchableTarget,
+  Target,
+} from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
+import { Connection } from '../http/connection.ts';
 import { requireProgram } from '../install/find.ts';
+import { tryParseJson } from '../responses.ts';
 import { connectTo, MODELS } from './client.ts';
 import { consulInContainer, consulNode, hasGrpcTlsPort } from './launch.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
-import { Prober } from './probe.ts';
 import { consulSettings } from './settings.ts';
 
 const WRAPPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
@@ -57,4 +64,79 @@ function promises(readMode: string): ConsistencyPromise {
     ? 'a deposed leader serves reads until its lease expires'
     : 'any server serves reads from its local state, without contacting the others';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
+}
+
+const ROLES: Readonly<Record<string, Role>> = {
+  Leader: 'leader',
+  Follower: 'follower',
+  Candidate: 'candidate',
+};
+
+/** The fields of `/v1/agent/self` that the probe reads. Other servers may omit any of them. */
+interface AgentSelf {
+  readonly Config?: { readonly NodeName?: string; readonly Version?: string };
+  readonly Member?: { readonly Addr?: string; readonly Tags?: { readonly port?: string } };
+  readonly Stats?: {
+    readonly raft?: Readonly<Record<string, string>>;
+    readonly consul?: Readonly<Record<string, string>>;
+  };
+}
+
+/**
+ * Probes the local state of Consul servers. Only `/v1/agent/self` reports the term, but it can
+ * block throughout a partition while the server still serves clients. `/v1/status/leader` does not
+ * block; if only it responds, the term is the last one in which any server reported that leader.
+ */
+export class Prober {
+  /** Node names by URL and by advertised address. */
+  readonly #names = new Map<string, string>();
+  /** The last term in which each node was reported as the leader. */
+  readonly #terms = new Map<string, number>();
+
+  nameOf(url: string): string | undefined {
+    return this.#names.get(url);
+  }
+
+  async probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
+    await using first = new Connection(url);
+    await using second = new Connection(url);
+    const leaderAddress = getJson(second, '/v1/status/leader', timeoutNs);
+    const self = (await getJson(first, '/v1/agent/self', timeoutNs)) as AgentSelf | undefined;
+    return this.#fromAgent(url, self) ?? this.#fromLeaderAddress(url, await leaderAddress);
+  }
+
+  #fromAgent(url: string, self: AgentSelf | undefined): NodeStatus | undefined {
+    const id = self?.Config?.NodeName;
+    const raft = self?.Stats?.raft;
+    const role = ROLES[raft?.['state'] ?? ''];
+    if (id === undefined || raft === undefined || role === undefined) return undefined;
+    this.#names.set(url, id);
+    this.#names.set(`${self?.Member?.Addr}:${self?.Member?.Tags?.port}`, id);
+    const term = Number(raft['term']);
+    const leader = this.#names.get(self?.Stats?.consul?.['leader_addr'] ?? '');
+    if (leader !== undefined) this.#terms.set(leader, term);
+    return {
+      id,
+      role,
+      term,
+      leader,
+      commitIndex: Number(raft['commit_index']),
+      lastApplied: Number(raft['applied_index']),
+      version: self?.Config?.Version,
+    };
+  }
+
+  #fromLeaderAddress(url: string, address: unknown): NodeStatus | undefined {
+    const id = this.#names.get(url);
+    const leader = typeof address === 'string' ? this.#names.get(address) : undefined;
+    const term = leader === undefined ? undefined : this.#terms.get(leader);
+    if (id === undefined || term === undefined) return undefined;
+    return { id, role: leader === id ? 'leader' : 'follower', term, leader };
+  }
+}
+
+/** Returns undefined unless the server responds with status 200 and JSON. */
+async function getJson(connection: Connection, path: string, timeoutNs: number): Promise<unknown> {
+  const result = await connection.exchange({ method: 'GET', path }, timeoutNs);
+  return result.type === 'answer' && result.status === 200 ? tryParseJson(result.body) : undefined;
 }

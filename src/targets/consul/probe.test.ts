@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { httpResponse, startRawServer } from '../testing/raw-server.ts';
-import { Prober } from './probe.ts';
+import { Prober } from './index.ts';
 
 const PORT = '8300';
 

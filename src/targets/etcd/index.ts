@@ -105,8 +105,7 @@ function toHttpRequest(
 ): HttpRequest | undefined {
   const call = toStoreCall(model, invocation);
   const isSerializable = readMode === 'serializable';
-  const request =
-    call === undefined ? undefined : toGatewayRequest(model, call, { isSerializable });
+  const request = call && toGatewayRequest(model, call, { isSerializable });
   if (request === undefined || request.leaseSeconds !== undefined) return undefined;
   return { method: 'POST', path: request.path, body: JSON.stringify(request.body()) };
 }

@@ -4,7 +4,7 @@ import type { TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { asDefinition } from './definition.ts';
-import { guardAdmin } from './guarded-admin.ts';
+import { guardAdmin } from './guarded-target.ts';
 import { UserCode } from './user-code.ts';
 
 const LIMIT_NS = 20 * MILLISECOND;

@@ -1,6 +1,4 @@
-import type { Client } from '../../contracts/client.ts';
 import type {
-  ConnectOptions,
   ConsistencyPromise,
   LaunchableTarget,
   LaunchRequest,
@@ -12,36 +10,9 @@ import { SECOND } from '../../lib/duration.ts';
 import { defineSettings } from '../define-settings.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
-import { stepwiseClient } from '../stepwise/client.ts';
-import { compareAndSet, readDirect, readFromLeader, write } from './bucket.ts';
-import { type SendRequest, Connection } from './connection.ts';
+import { connectTo, MODELS } from './client.ts';
 import { StreamProbe } from './probe.ts';
-import { dequeue, enqueue } from './queues.ts';
 import { BUCKET, QUEUES } from './streams.ts';
-
-const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
-
-/** Creates a client of one server, which routes requests to the stream. */
-function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
-  const connection = new Connection(url);
-  const read = readMode === 'direct' ? readDirect : readFromLeader;
-  return stepwiseClient({
-    target: 'nats',
-    model,
-    models: MODELS,
-    connection,
-    perform(call, endMs) {
-      const send: SendRequest = (request) => connection.send(request, endMs);
-      if (call.type === 'read') return read(send, call.key);
-      const { command } = call;
-      if (command.type === 'put') return write(send, command.key, command.value);
-      if (command.type === 'delete') return write(send, command.key, null);
-      if (command.type === 'cas') return compareAndSet(send, command.key, command);
-      if (command.type === 'enqueue') return enqueue(send, command.key, command.element);
-      return command.type === 'dequeue' ? dequeue(send, command.key) : undefined;
-    },
-  });
-}
 
 const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
 

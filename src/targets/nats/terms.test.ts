@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { InferredTerms } from './terms.ts';
+import { InferredTerms } from './probe.ts';
 
 /** Each report is two letters: a server, and the leader that the server reports. */
 function termsOf(...reports: readonly string[]): number[] {

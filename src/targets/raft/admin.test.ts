@@ -4,8 +4,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { makeRaftTarget } from './index.ts';
-import { raftAdmin } from './admin.ts';
+import { makeRaftTarget, raftAdmin } from './index.ts';
 
 /** A generous timeout for requests that are expected to finish. */
 const GENEROUS_TIMEOUT_NS = 60 * SECOND;

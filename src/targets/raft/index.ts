@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import type { AdminOutcome } from '../../contracts/cluster.ts';
 import type {
   ConsistencyPromise,
   ContainerLaunch,
@@ -9,6 +10,8 @@ import type {
   Target,
   TargetRequests,
   TargetVersions,
+  HttpRequest,
+  TargetAdmin,
 } from '../../contracts/target.ts';
 import {
   parseNodeSettings,
@@ -22,11 +25,10 @@ import {
   hasReads,
   SUPPORTED_MODELS,
 } from '../../raft/client/calls.ts';
-import { parseJsonObject } from '../responses.ts';
+import { Connection, type Exchange } from '../http/connection.ts';
+import { parseJsonObject, parseMembers } from '../responses.ts';
 import { connectTo } from './client.ts';
-import { raftAdmin } from './admin.ts';
 import { chooseDamage } from './damage.ts';
-import { Connection } from '../http/connection.ts';
 import { readMetric } from '../http/metrics.ts';
 import { toHttpRequest } from './requests.ts';
 
@@ -153,8 +155,7 @@ const ROLES: readonly Role[] = ['leader', 'follower', 'candidate', 'pre-candidat
 
 /** Returns the body of `GET /status`, or an empty object if the response is not a JSON object. */
 async function requestStatus(url: string, timeoutNs: number): Promise<Record<string, unknown>> {
-  await using connection = new Connection(url);
-  const result = await connection.exchange({ method: 'GET', path: '/status' }, timeoutNs);
+  const result = await sendOnce(url, { method: 'GET', path: '/status' }, timeoutNs);
   if (result.type !== 'answer' || result.status !== 200) return {};
   return parseJsonObject(result.body) ?? {};
 }
@@ -180,4 +181,40 @@ async function probe(url: string, timeoutNs: number): Promise<NodeStatus | undef
     lastApplied,
     pid: typeof pid === 'number' ? pid : undefined,
   };
+}
+
+/** Admin operations of the reference node, through `/cluster/members` and `/cluster/transfer`. */
+export const raftAdmin: Required<TargetAdmin> = {
+  async members(url, timeoutNs) {
+    const result = await sendOnce(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
+    if (result.type !== 'answer' || result.status !== 200) return undefined;
+    const fields = parseJsonObject(result.body) ?? {};
+    const members = parseMembers(fields);
+    return members && { ...members, isCommitted: fields['committed'] !== false };
+  },
+  // Nodes know all addresses from the start, so a change needs only the voters' names.
+  changeMembers: (url, voters, timeoutNs) =>
+    postAdminRequest(url, { path: '/cluster/members', body: { voters } }, timeoutNs),
+  transferLeadership: (url, to, timeoutNs) =>
+    postAdminRequest(url, { path: '/cluster/transfer', body: { to } }, timeoutNs),
+};
+
+async function postAdminRequest(
+  url: string,
+  { path, body }: { readonly path: string; readonly body: object },
+  timeoutNs: number,
+): Promise<AdminOutcome> {
+  const request = { method: 'POST', path, body: JSON.stringify(body) } as const;
+  const result = await sendOnce(url, request, timeoutNs);
+  if (result.type === 'never-sent') return { type: 'refused', error: result.error };
+  if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
+  if (result.status === 200) return { type: 'done' };
+  const response = parseJsonObject(result.body);
+  const error = `${result.status} ${JSON.stringify(response?.['error'] ?? null)}`;
+  return { type: response?.['definite'] === true ? 'refused' : 'unknown', error };
+}
+
+async function sendOnce(url: string, request: HttpRequest, timeoutNs: number): Promise<Exchange> {
+  await using connection = new Connection(url);
+  return await connection.exchange(request, timeoutNs);
 }

@@ -30,7 +30,7 @@ function commandRequest(command: Command): HttpRequest {
       return {
         method: 'PUT',
         path: keyPath('kv', command.key),
-        ...body({ value: command.value }),
+        body: JSON.stringify({ value: command.value }),
       };
     case 'delete':
       return { method: 'DELETE', path: keyPath('kv', command.key) };
@@ -80,9 +80,5 @@ function keyPath(route: string, key: string, change?: string): string {
 }
 
 function post(path: string, fields: object): HttpRequest {
-  return { method: 'POST', path, ...body(fields) };
-}
-
-function body(fields: object): Pick<HttpRequest, 'body'> {
-  return { body: JSON.stringify(fields) };
+  return { method: 'POST', path, body: JSON.stringify(fields) };
 }

@@ -12,10 +12,10 @@ export function isErrorReply(reply: Reply): reply is ErrorReply {
   return typeof reply === 'object' && reply !== null && 'refusal' in reply;
 }
 
-type ReadReply = Frame<Reply>;
+type ReadReply = Frame<Reply> | 'malformed' | undefined;
 
 /** Parses one reply from the start of the buffer. Returns undefined while it is incomplete. */
-export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
+export function readReply(from: Buffer): ReadReply {
   const end = from.indexOf('\r\n');
   if (end < 0) return undefined;
   const line = from.toString('utf8', 1, end);
@@ -37,11 +37,7 @@ export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
 }
 
 /** Parses a bulk string. A length of -1 means null. */
-function readBulkString(
-  from: Buffer,
-  length: string,
-  start: number,
-): ReadReply | 'malformed' | undefined {
+function readBulkString(from: Buffer, length: string, start: number): ReadReply {
   if (length === '-1') return { reply: null, bytes: start };
   if (!/^\d+$/.test(length)) return 'malformed';
   const end = start + Number(length);
@@ -50,11 +46,7 @@ function readBulkString(
 }
 
 /** Parses a flat array. No command used here returns nested arrays. */
-function readList(
-  from: Buffer,
-  length: string,
-  start: number,
-): ReadReply | 'malformed' | undefined {
+function readList(from: Buffer, length: string, start: number): ReadReply {
   if (!/^\d+$/.test(length)) return 'malformed';
   const reply: Reply[] = [];
   let bytes = start;

@@ -2,13 +2,21 @@ import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import type { Call } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
-import { stepwiseClient } from '../stepwise/client.ts';
-import { acquire, release, renew } from './locks.ts';
-import { dequeue, enqueue } from './queues.ts';
-import { type Barrier, compareAndSet, read, write } from './registers.ts';
-import { EMPTY_WRITE, SYNC } from './requests.ts';
-import { type SendRequest, Session } from './session.ts';
-import { pathOf } from './tree.ts';
+import { stepwiseClient, okResult, NOT_APPLIED } from '../stepwise/client.ts';
+import {
+  EMPTY_WRITE,
+  SYNC,
+  ANY_VERSION,
+  getData,
+  type Request,
+  setData,
+  type Versioned,
+  create,
+  getChildren,
+  remove,
+  multi,
+} from './requests.ts';
+import { type SendRequest, Session, requireValue, type Result } from './session.ts';
 
 export const MODELS: readonly string[] = ['register', 'cas-register', 'queue', 'lease-lock'];
 
@@ -48,4 +56,160 @@ function perform(
   if (command.type === 'acquire') return acquire(send, path, command.ttlMs);
   if (command.type === 'renew') return renew(send, path, command);
   return command.type === 'release' ? release(send, path, command.token) : undefined;
+}
+
+// A register is the data of one znode. Empty data means an absent key.
+
+/** A request that is sent before a read to bring the server up to date. */
+type Barrier = Request<null> | undefined;
+
+async function read(send: SendRequest, path: string, barrier: Barrier): Promise<AttemptOutcome> {
+  return okResult((await readVersioned(send, path, barrier)).content);
+}
+
+async function write(
+  send: SendRequest,
+  path: string,
+  value: string | null,
+  version: number = ANY_VERSION,
+): Promise<AttemptOutcome> {
+  requireValue(await sendCreatingNode(send, path, setData(path, value ?? '', version)));
+  return okResult();
+}
+
+/** ZooKeeper compares versions. A new version may hold the same value, so `BadVersion` is only `fail`. */
+async function compareAndSet(
+  send: SendRequest,
+  path: string,
+  { from, to }: { readonly from: string | null; readonly to: string | null },
+): Promise<AttemptOutcome> {
+  // A mismatch is recorded as an observation, so it must not be stale in any read mode.
+  const { content, version } = await readVersioned(send, path, EMPTY_WRITE);
+  return content === from ? write(send, path, to, version) : NOT_APPLIED;
+}
+
+async function readVersioned(
+  send: SendRequest,
+  path: string,
+  barrier: Barrier,
+): Promise<Versioned<string | null>> {
+  if (barrier !== undefined) requireValue(await send(barrier));
+  const result = await send(getData(path));
+  // A znode has version 0 from its creation until its first write.
+  if (result === 'NoNode') return { content: null, version: 0 };
+  const { content, version } = requireValue(result);
+  return { content: content === '' ? null : content, version };
+}
+
+// A queue is a znode with a sequential child for each element.
+
+async function enqueue(send: SendRequest, path: string, element: string): Promise<AttemptOutcome> {
+  requireValue(
+    await sendCreatingNode(send, path, create(`${path}/element-`, element, 'sequential')),
+  );
+  return okResult();
+}
+
+/** The client that deletes a child has dequeued it. Children are tried from oldest to newest. */
+async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome> {
+  requireValue(await send(EMPTY_WRITE));
+  const listed = await send(getChildren(path));
+  const names = listed === 'NoNode' ? [] : requireValue(listed).content;
+  if (names.length === 0) return okResult(null);
+  for (const name of names) {
+    const element = await send(getData(`${path}/${name}`));
+    if (element === 'NoNode') continue;
+    const { content } = requireValue(element);
+    const removed = await send(remove(`${path}/${name}`, ANY_VERSION));
+    if (removed === 'NoNode') continue;
+    requireValue(removed);
+    return okResult(content);
+  }
+  // Other clients took all listed elements, but more may have arrived. Retry until the deadline.
+  return dequeue(send, path);
+}
+
+// A lock is a znode that has one sequential child while it is held. The child's number is the
+// fencing token, and its data is the lease's end time. The child is not ephemeral, because in the
+// workload a lock outlives the connection of the client that acquired it.
+
+const HOLDER_PREFIX = 'holder-';
+const SEQUENCE_DIGITS = 10;
+
+async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<AttemptOutcome> {
+  requireValue(await send(EMPTY_WRITE));
+  // Each grant increments the lock znode's version, so only one of two racing clients wins.
+  const { content: holders, version } = requireValue(
+    await sendCreatingNode(send, path, getChildren(path)),
+  );
+  const guards: Request<unknown>[] = [setData(path, '', version)];
+  for (const name of holders) {
+    const found = await send(getData(`${path}/${name}`));
+    // The lock was held a moment ago, during this operation.
+    if (found === 'NoNode') return NOT_APPLIED;
+    const lease = requireValue(found);
+    if (Number(lease.content) > Date.now()) return NOT_APPLIED;
+    // A concurrent renewal changes this version, so the holder retains the lock.
+    guards.push(remove(`${path}/${name}`, lease.version));
+  }
+  const grant = create(`${path}/${HOLDER_PREFIX}`, leaseEnd(ttlMs), 'sequential');
+  const granted = await send(multi(guards, grant));
+  // Another client acquired or renewed the lock meanwhile, so it was held during this operation.
+  if (granted === 'BadVersion') return NOT_APPLIED;
+  return okResult(Number(requireValue(granted).slice(-SEQUENCE_DIGITS)));
+}
+
+async function renew(
+  send: SendRequest,
+  path: string,
+  { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
+): Promise<AttemptOutcome> {
+  return ifHeld(await send(setData(holderPath(path, token), leaseEnd(ttlMs), ANY_VERSION)));
+}
+
+async function release(send: SendRequest, path: string, token: number): Promise<AttemptOutcome> {
+  return ifHeld(await send(remove(holderPath(path, token), ANY_VERSION)));
+}
+
+function ifHeld(result: Result<unknown>): AttemptOutcome {
+  if (result === 'NoNode') return NOT_APPLIED;
+  requireValue(result);
+  return okResult();
+}
+
+function holderPath(path: string, token: number): string {
+  return `${path}/${HOLDER_PREFIX}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
+}
+
+function leaseEnd(ttlMs: number): string {
+  return String(Date.now() + ttlMs);
+}
+
+const ROOT = '/gong';
+
+/** Returns a key's znode path. The prefix keeps keys such as `..` from being read as paths. */
+function pathOf(key: string): string {
+  return `${ROOT}/key-${encodeURIComponent(key)}`;
+}
+
+/**
+ * Sends a request, creating the key's znode and resending if it is missing (the first attempt then
+ * had no effect).
+ *
+ * An empty znode means the same as no znode, so creating it is invisible in a history. It is never
+ * deleted, because versions and sequence numbers would restart.
+ */
+async function sendCreatingNode<T>(
+  send: SendRequest,
+  path: string,
+  request: Request<T>,
+): Promise<Result<T>> {
+  const result = await send(request);
+  if (result !== 'NoNode') return result;
+  const createEmpty = (at: string) => send({ ...create(at, '', 'persistent'), isChange: false });
+  if ((await createEmpty(path)) === 'NoNode') {
+    await createEmpty(ROOT);
+    await createEmpty(path);
+  }
+  return send(request);
 }

@@ -1,7 +1,7 @@
 // Sources that make clients wait, for testing how the interpreter and the combinators handle waits.
 import type { OperationSource } from '../../../src/contracts/workload.ts';
 import type { Random } from '../../../src/lib/prng.ts';
-import { DONE, WAIT_FOR_COMPLETION } from '../draws.ts';
+import { DONE, WAIT_FOR_COMPLETION } from '../base.ts';
 
 /** Spaces operations by a random time from 0 to twice `meanNs`. */
 export function stagger(meanNs: number, source: OperationSource, random: Random): OperationSource {

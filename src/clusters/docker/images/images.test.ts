@@ -7,10 +7,15 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { runInContainer } from '../testing/run-in-container.ts';
 import { bundle } from './bundle.ts';
-import { buildFromOfficial, applyHubMirror } from './from-official.ts';
+import {
+  buildFromOfficial,
+  applyHubMirror,
+  ensureImage,
+  parseImageName,
+  type ImageInputs,
+} from './index.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { packLayer } from './image-archive.ts';
-import { ensureImage, parseImageName, type ImageInputs } from './index.ts';
 import { type ImageName, recipeFor, RECIPES } from './recipes.ts';
 import { walkDirectory, createTarStream } from './tar.ts';
 

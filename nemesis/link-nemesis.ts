@@ -1,0 +1,50 @@
+import type { Clock } from '../src/contracts/clock.ts';
+import type { LinkControl } from '../src/contracts/cluster.ts';
+import type { Evidence } from '../src/contracts/evidence.ts';
+import type { Link } from '../src/contracts/names.ts';
+import type { Nemesis } from '../src/contracts/nemesis.ts';
+import { defined } from '../src/lib/assert.ts';
+import type { Random } from '../src/lib/prng.ts';
+import { type FaultValue, isolateEach, readClusterLinks, readLinks } from './fault-value.ts';
+import { nodeShapes } from './node-shapes.ts';
+
+interface LinkFaultKind<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
+  readonly evidence: Evidence;
+  /** Draws the fields of the fault's value other than its links. */
+  readonly draw: (random: Random) => Readonly<Record<string, number>>;
+  /** Reads those fields, and throws if they are invalid. */
+  readonly read: (value: FaultValue) => T;
+  readonly apply: (
+    control: LinkControl,
+    links: readonly Link[],
+    parameters: T,
+    clock: Clock,
+  ) => Promise<AsyncDisposable>;
+}
+
+/** Creates a nemesis that degrades all links of its victims without deposing a leader. */
+export function linkNemesis<T>(definition: LinkFaultKind<T>): Nemesis {
+  const { evidence, draw, read, apply, ...named } = definition;
+  const { kind } = named;
+  return {
+    ...named,
+    shapes: nodeShapes({
+      evidence: [evidence],
+      deposesLeader: false,
+      nodesMin: 2,
+      valueOf: (victims, nodes, random) => ({
+        groups: isolateEach(nodes, victims),
+        ...draw(random),
+      }),
+    }),
+    async inject(cluster, { value }, _shape, clock) {
+      const control = defined(cluster.links, `the ${kind} fault requires link control`);
+      return apply(control, readClusterLinks(cluster, kind, value), read(value), clock);
+    },
+    healAll: async (cluster) => cluster.links?.healAll(),
+    links({ value }) {
+      read(value);
+      return readLinks(kind, value);
+    },
+  };
+}

@@ -1,0 +1,137 @@
+import type { Client } from '../../contracts/client.ts';
+import type { ConnectOptions } from '../../contracts/target.ts';
+import type { AttemptOutcome } from '../../raft/client/session-client.ts';
+import { okResult, NOT_APPLIED, StepError, stepwiseClient } from '../stepwise/client.ts';
+import {
+  getFromLeader,
+  publish,
+  type StoredMessage,
+  requestApi,
+  toStepError,
+  type Reply,
+} from './api.ts';
+import { type SendRequest, Connection } from './connection.ts';
+import { BUCKET, subjectOf, QUEUES } from './streams.ts';
+
+export const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
+
+/** Creates a client of one server, which routes requests to the stream. */
+export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
+  const connection = new Connection(url);
+  const read = readMode === 'direct' ? readDirect : readFromLeader;
+  return stepwiseClient({
+    target: 'nats',
+    model,
+    models: MODELS,
+    connection,
+    perform(call, endMs) {
+      const send: SendRequest = (request) => connection.send(request, endMs);
+      if (call.type === 'read') return read(send, call.key);
+      const { command } = call;
+      if (command.type === 'put') return write(send, command.key, command.value);
+      if (command.type === 'delete') return write(send, command.key, null);
+      if (command.type === 'cas') return compareAndSet(send, command.key, command);
+      if (command.type === 'enqueue') return enqueue(send, command.key, command.element);
+      return command.type === 'dequeue' ? dequeue(send, command.key) : undefined;
+    },
+  });
+}
+
+// A register is a key of the bucket. Its revision is the sequence number of its last message.
+
+async function readFromLeader(send: SendRequest, key: string): Promise<AttemptOutcome> {
+  return okResult(valueOf((await getLastMessage(send, key))?.text));
+}
+
+/** Reads from any replica. The response does not identify the replica. */
+async function readDirect(send: SendRequest, key: string): Promise<AttemptOutcome> {
+  const subject = `$JS.API.DIRECT.GET.${BUCKET.name}.${subjectOf(BUCKET, key)}`;
+  const response = await send({ subject, isChange: false });
+  const { headers } = response;
+  if (headers?.code === 404) return okResult(null);
+  if (headers?.has('Nats-Sequence') === true) return okResult(valueOf(response.string()));
+  throw new StepError('fail', `direct get returned no message: ${headers?.status ?? 'no status'}`);
+}
+
+/** @param revision - the expected revision, or 0 for a key that was never written */
+async function write(
+  send: SendRequest,
+  key: string,
+  value: string | null,
+  revision?: number,
+): Promise<AttemptOutcome> {
+  const headers = {
+    ...(value === null && { 'KV-Operation': 'DEL' }),
+    ...(revision !== undefined && { 'Nats-Expected-Last-Subject-Sequence': String(revision) }),
+  };
+  await publish(send, { subject: subjectOf(BUCKET, key), body: value ?? '', headers });
+  return okResult();
+}
+
+/**
+ * NATS compares revisions, so the value is first read from the leader, in every read mode. A new
+ * revision may hold the same value, so a revision conflict is only a `fail`.
+ *
+ * A deposed leader may return an old value. So a mismatch counts only after Raft has confirmed the
+ * revision, through an update that writes the same value again.
+ */
+async function compareAndSet(
+  send: SendRequest,
+  key: string,
+  { from, to }: { readonly from: string | null; readonly to: string | null },
+): Promise<AttemptOutcome> {
+  const found = await getLastMessage(send, key);
+  const [value, revision] = [valueOf(found?.text), found?.sequence ?? 0];
+  if (value === from) return write(send, key, to, revision);
+  try {
+    await write(send, key, value, revision);
+    return NOT_APPLIED;
+  } catch (error) {
+    // The value stays the same whether or not this update is applied.
+    throw error instanceof StepError ? new StepError('fail', error.message) : error;
+  }
+}
+
+function getLastMessage(send: SendRequest, key: string): Promise<StoredMessage | undefined> {
+  return getFromLeader(send, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
+}
+
+/** A deletion marker has an empty body, whereas JSON values are never empty. */
+function valueOf(text: string = ''): string | null {
+  return text === '' ? null : text;
+}
+
+// A queue is a subject of a stream, and the client that deletes a message has dequeued it.
+// Consumers are unsuitable: they deliver at least once, and the queue model forbids duplicates.
+
+const SEQUENCE_NOT_FOUND = 10_043;
+const DELETE_FAILED = 10_057;
+
+async function enqueue(send: SendRequest, key: string, element: string): Promise<AttemptOutcome> {
+  await publish(send, { subject: subjectOf(QUEUES, key), body: element });
+  return okResult();
+}
+
+/** Tries the next message if another client was faster, until the operation's deadline. */
+async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> {
+  const subject = subjectOf(QUEUES, key);
+  for (let seq = 1; ;) {
+    const oldest = await getFromLeader(send, QUEUES.name, { next_by_subj: subject, seq });
+    if (oldest === undefined) return okResult(null);
+    const request = {
+      subject: `$JS.API.STREAM.MSG.DELETE.${QUEUES.name}`,
+      body: JSON.stringify({ seq: oldest.sequence, no_erase: true }),
+      isChange: true,
+    };
+    const reply = await requestApi(send, request);
+    if (reply.success === true) return okResult(oldest.text);
+    if (!wasAlreadyDeleted(reply)) throw toStepError(request, reply);
+    seq = oldest.sequence + 1;
+  }
+}
+
+/** Either error means that the leader found no message, so this request deleted nothing. */
+function wasAlreadyDeleted({ error }: Reply): boolean {
+  if (error?.err_code === SEQUENCE_NOT_FOUND) return true;
+  return error?.err_code === DELETE_FAILED && error.description === 'no message found';
+}
