@@ -1,12 +1,7 @@
 /** Resolves when stdout and stderr are flushed. Writes to a pipe are asynchronous. */
 export async function flushOutput(): Promise<void> {
-  await Promise.all(
-    [process.stdout, process.stderr].map(async (stream) => {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      stream.write('', () => resolve());
-      await promise;
-    }),
-  );
+  const streams = [process.stdout, process.stderr];
+  await Promise.all(streams.map((stream) => new Promise((resolve) => stream.write('', resolve))));
 }
 
 /**

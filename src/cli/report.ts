@@ -29,16 +29,12 @@ export interface ReportFlags {
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await addAnomalies(await readRunRecord(directory));
   const { outcome, verdict } = record;
-  const {
-    files: written,
-    problems,
-    keepsReports,
-  } = await regenerateReports(record, {
+  const { files, problems, keepsReports } = await regenerateReports(record, {
     html: flags.html !== false,
     defaultSettings: await readDefaultSettings(record.manifest),
   });
   if (flags.json === true) {
-    process.stdout.write(`${JSON.stringify(reportJson(record, written))}\n`);
+    process.stdout.write(`${JSON.stringify(reportJson(record, files))}\n`);
   } else {
     const configured = record.manifest?.config['thresholds'];
     const { interrupted = false, endedEarly = null } = outcome ?? {};
@@ -59,7 +55,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
     outcome === undefined
       ? 'the run did not finish'
       : `the run exited with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
-  const saved = keepsReports ? 'the reports are unchanged' : `wrote ${written.join(', ')}`;
+  const saved = keepsReports ? 'the reports are unchanged' : `wrote ${files.join(', ')}`;
   process.stderr.write(`\n${exit}; ${saved} in ${directory}\n`);
   return EXIT.pass;
 }

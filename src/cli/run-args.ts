@@ -9,7 +9,6 @@ export const VERBOSE_HELP = 'print stack traces of errors on standard error';
 /** A comparison or sweep applies these options itself instead of passing them on to its runs. */
 const SERIES_OPTIONS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
 
-/** The context of a command that is built on `gong run`. */
 export interface CommandContext extends Pick<SeriesRequest, 'argv' | 'perform'> {
   readonly program: Command;
   readonly run: Command;

@@ -33,7 +33,6 @@ export interface WorkloadsJson {
     /** The checker model, as accepted by `gong check --model`. */
     readonly model: string;
     readonly targets: readonly string[];
-    /** The functions that a target's clients must implement. */
     readonly functions: readonly string[];
     readonly mutations: readonly string[];
     readonly inSessions: boolean;

@@ -1,5 +1,5 @@
 import { plural } from '../lib/text.ts';
-import { describeEarlyEnd } from './text/early-end.ts';
+import { describeEarlyEnd, describeViolationSite, keyName } from './text/run-details.ts';
 import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
 import { describeApplied } from './known-failures.ts';
 import { truncate } from './markdown.ts';
@@ -8,7 +8,6 @@ import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { type Culprit, findCulprits } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { explainEdges, formatTransactions } from './isolation/wording.ts';
-import { describeViolationSite, keyName } from './text/run-details.ts';
 
 /** GitHub shows at most ten annotations per level and step. */
 const ERRORS_MAX = 10;
@@ -58,13 +57,8 @@ function describeCulprit(culprit: Culprit): string {
   return [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
 }
 
-function otherAnnotations({
-  gateFailures,
-  statistics,
-  verdict,
-  exits,
-  outcome,
-}: RunFacts): Annotation[] {
+function otherAnnotations(facts: RunFacts): Annotation[] {
+  const { gateFailures, statistics, verdict, exits, outcome } = facts;
   const annotations: Annotation[] = [];
   const add = (level: Level, title: string, message: string): void => {
     annotations.push({ level, title, message });

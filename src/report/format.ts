@@ -12,7 +12,6 @@ export interface ReportOptions {
 
 /** A report file derived from a run directory. Its bytes do not depend on the location. */
 export interface ReportFormat {
-  /** The file name in the run directory. */
   readonly name: string;
   /** Returns whether the file should be written. Without this method, it always is. */
   isDue?(record: RunRecord, options: ReportOptions): boolean;

@@ -1,7 +1,7 @@
 export { addAnomalies } from './anomalies.ts';
 export { formatRunCommand, shellQuote, withoutDefect } from './command-line.ts';
 export { githubAnnotations } from './annotations.ts';
-export { describeEarlyEnd } from './text/early-end.ts';
+export { describeEarlyEnd } from './text/run-details.ts';
 export { meaningOfExit } from './text/exit.ts';
 export { explainDocument, type ExplainFile, type ExplainedFailure } from './failure/document.ts';
 export { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
@@ -13,7 +13,7 @@ export { type NamedRun, sideBySidePage } from './html/side-by-side.ts';
 export { listRuns, readListedRun, listRunDirectories } from './list.ts';
 export { OPS_CSV_HISTORY_BYTES_MAX, opsCsvNote } from './ops-csv-limit.ts';
 export { readRunRecord, type RunFacts, type RunRecord } from './record.ts';
-export { timeSinceLastWrite } from './in-progress.ts';
+export { timeSinceLastWrite } from './record.ts';
 export { describeStaleness } from './text/staleness.ts';
 export { explain, explainFailure } from './text/verdict.ts';
 export { describeThreshold, thresholdsOf } from './thresholds.ts';

@@ -42,7 +42,6 @@ export interface RunJson {
   readonly verdict: JudgeVerdict | null;
   /** The contents of `stats.json`. */
   readonly statistics: RunStatisticsSnapshot | null;
-  /** The requested and the achieved load. */
   readonly load: LoadReport | null;
   readonly thresholds: readonly ThresholdResult[];
   readonly faults: readonly FaultRecord[];
@@ -51,7 +50,6 @@ export interface RunJson {
   /** The nodes that exited unexpectedly. Crashes have `"finding": "node-crashed"`. */
   readonly unexpectedExits: readonly NodeExit[];
   readonly errors: readonly RunError[];
-  /** The result of applying `--expect`. */
   readonly expectations: AppliedExpectations | null;
   /** The violations by kind, most serious first. Null if the run did not finish. */
   readonly anomalies: readonly FoundAnomaly[] | null;
@@ -94,7 +92,6 @@ export interface ListedRun {
   /** The `--set` values of the command line, as `NAME=VALUE`. */
   readonly set: readonly string[];
   readonly okPerSecond: number | null;
-  /** The p99 latency of all successful operations. */
   readonly p99Ns: number | null;
   /** How long the clients ran. */
   readonly durationNs: number | null;

@@ -16,7 +16,6 @@ export interface Passed {
 export interface Failed {
   /** `failure` means that a check failed, and `error` that it could not decide. */
   readonly type: 'failure' | 'error';
-  /** The kind of failure, such as `linearizable` or `gate`. */
   readonly kind: string;
   readonly message: string;
   readonly details?: readonly string[];

@@ -245,8 +245,7 @@ function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCa
   const found = anomalies.map((anomaly): TestCase => {
     const { name, isAllowed } = anomaly;
     const message = formatAnomaly(anomaly);
-    if (isAllowed)
-      return { name: `${name}, which ${isolation} allows`, result: { type: 'passed' } };
+    if (isAllowed) return { name: `${name}, which ${isolation} allows`, result: PASSED };
     if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
     const details = [
       ...explainEdges(anomaly),

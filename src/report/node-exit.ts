@@ -29,7 +29,6 @@ export interface CrashDescription {
   readonly lastLines: readonly string[] | undefined;
 }
 
-/** Describes the first crashes and counts the omitted ones. */
 export function summarizeCrashes(exits: readonly NodeExit[]): {
   readonly listed: readonly CrashDescription[];
   readonly more: number;

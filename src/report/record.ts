@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../lib/user-error.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
@@ -21,12 +21,15 @@ import {
 } from './documents.ts';
 import { restoreRecordedOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
+import { formatDuration } from '../lib/duration.ts';
+
+/** A run that writes nothing for this long has died, or is in a long check. */
+const SILENT_MS_MAX = 60_000;
 
 /** The results of a run, as known at its end or read back from its directory. */
 export interface RunFacts {
   readonly verdict: JudgeVerdict | undefined;
   readonly statistics: RunStatisticsSnapshot | undefined;
-  /** The requested and the achieved load. */
   readonly load: LoadReport | undefined;
   readonly faults: readonly FaultRecord[];
   readonly gateFailures: readonly GateFailure[];
@@ -149,4 +152,22 @@ async function readCluster(path: string, missing: string[]): Promise<ClusterFact
     missing.push(`cluster.jsonl cannot be read completely: ${describeReadError(error)}`);
   }
   return { faults: [...faults.values()], gateFailures: [...gates.values()], exits, outcome };
+}
+
+/** Returns the formatted time since the last write of a run in progress, or else undefined. */
+export async function timeSinceLastWrite({
+  outcome,
+  paths,
+}: RunRecord): Promise<string | undefined> {
+  if (outcome !== undefined) return undefined;
+  const changed = await Promise.all(
+    [paths.history, paths.cluster, paths.manifest].map((file) =>
+      stat(file).then(
+        ({ mtimeMs }) => mtimeMs,
+        () => 0,
+      ),
+    ),
+  );
+  const silentMs = Math.max(0, Date.now() - Math.max(...changed));
+  return silentMs > SILENT_MS_MAX ? undefined : formatDuration(silentMs * 1e6);
 }

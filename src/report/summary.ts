@@ -48,10 +48,10 @@ export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessRepo
     problems(record),
     measurementsSection(record),
     measuredReads === undefined ? staleness(record) : staleReads(measuredReads),
-    thresholds(record),
-    faults(record),
+    listSection('Thresholds', thresholdsOf(record.statistics).map(describeThreshold), GATES_MAX),
+    listSection('Faults', record.faults.map(describeFault), FAULTS_MAX),
     reproduceSection(record),
-    missing(record),
+    listSection('Missing data', record.missing),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
@@ -89,26 +89,18 @@ function headline(record: RunRecord): readonly string[] {
 }
 
 function anomalies({ outcome }: RunRecord): readonly string[] {
-  const lines = (outcome?.anomalies ?? []).map(
-    (anomaly) => `- ${escapeMarkdown(describeAnomaly(anomaly))}`,
-  );
-  return lines.length === 0 ? [] : ['## Violations by kind', '', ...lines];
+  return listSection('Violations by kind', (outcome?.anomalies ?? []).map(describeAnomaly));
 }
 
 function failures({ verdict }: RunRecord): readonly string[] {
   if (verdict?.transactions !== undefined) {
-    return [
-      '## Isolation',
-      '',
-      ...codeBlock(isolationText(verdict.transactions).trimEnd().split('\n')),
-    ];
+    const text = isolationText(verdict.transactions).trimEnd();
+    return ['## Isolation', '', ...codeBlock(text.split('\n'))];
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
   const lines = ['## Failed keys'];
-  for (const { key, operation, node, faults, sentence } of findCulprits(verdict).slice(
-    0,
-    FAILURES_MAX,
-  )) {
+  const culprits = findCulprits(verdict).slice(0, FAILURES_MAX);
+  for (const { key, operation, node, faults, sentence } of culprits) {
     lines.push(
       '',
       `**${escapeMarkdown(keyName(key))}** on node ${escapeMarkdown(node ?? '?')}, ` +
@@ -141,9 +133,7 @@ function crashes({ exits }: RunRecord): readonly string[] {
 function expectations({ outcome }: RunRecord): readonly string[] {
   const applied = outcome?.expectations;
   if (applied === undefined || applied === null) return [];
-  const items = reportExpectations(applied);
-  if (items.length === 0) return [];
-  return ['## Known failures', '', ...limitLines(items, GATES_MAX).map((line) => `- ${line}`)];
+  return listSection('Known failures', reportExpectations(applied), GATES_MAX);
 }
 
 function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
@@ -155,9 +145,7 @@ function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
   }
   const items = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   return [
-    '## Sanity checks failed: this run proved nothing',
-    '',
-    ...limitLines(items, GATES_MAX).map((line) => `- ${line}`),
+    ...listSection('Sanity checks failed: this run proved nothing', items, GATES_MAX),
     ...(passedCount === 0 ? [] : ['', `${plural(passedCount, 'other check')} passed.`]),
   ];
 }
@@ -170,9 +158,7 @@ function problems(record: RunRecord): readonly string[] {
   }
   const more = (verdict?.unknown.length ?? 0) - GATES_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
-  if (lines.length === 0) return [];
-  const items = limitLines(lines, GATES_MAX * 2).map((line) => `- ${line}`);
-  return ['## Other problems', '', ...items];
+  return listSection('Other problems', lines, GATES_MAX * 2);
 }
 
 function measurementsSection({ statistics, load }: RunRecord): readonly string[] {
@@ -250,19 +236,6 @@ function staleness({ statistics }: RunRecord): readonly string[] {
   return items.length === 0 ? [] : ['## Stale reads', ...items];
 }
 
-function thresholds({ statistics }: RunRecord): readonly string[] {
-  const results = thresholdsOf(statistics);
-  if (results.length === 0) return [];
-  const items = limitLines(results.map(describeThreshold), GATES_MAX);
-  return ['## Thresholds', '', ...items.map((line) => `- ${line}`)];
-}
-
-function faults(record: RunRecord): readonly string[] {
-  if (record.faults.length === 0) return [];
-  const items = limitLines(record.faults.map(describeFault), FAULTS_MAX);
-  return ['## Faults', '', ...items.map((line) => `- ${line}`)];
-}
-
 function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): readonly string[] {
   const lines: string[] = [];
   if (manifest !== undefined) {
@@ -287,13 +260,9 @@ function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): reado
   return lines;
 }
 
-function missing(record: RunRecord): readonly string[] {
-  if (record.missing.length === 0) return [];
-  return ['## Missing data', '', ...record.missing.map((line) => `- ${escapeMarkdown(line)}`)];
-}
-
-/** Escapes the first `max` lines and counts the rest. */
-function limitLines(lines: readonly string[], max: number): readonly string[] {
-  const shown = lines.slice(0, max).map((line) => escapeMarkdown(line));
-  return lines.length <= max ? shown : [...shown, `… and ${lines.length - max} more`];
+/** Formats a heading and a list of the first `max` lines. Without lines, the section is omitted. */
+function listSection(title: string, lines: readonly string[], max = Infinity): readonly string[] {
+  const items = lines.slice(0, max).map((line) => `- ${escapeMarkdown(line)}`);
+  if (lines.length > max) items.push(`- … and ${lines.length - max} more`);
+  return lines.length === 0 ? [] : [`## ${title}`, '', ...items];
 }

@@ -25,7 +25,6 @@ const summaryCsv: ReportFormat = {
 const FORMATS: readonly ReportFormat[] = [junit, summary, summaryCsv, staleCsv, opsCsv, reportPage];
 
 export interface WrittenReports {
-  /** The names of the written files, in order. */
   readonly files: readonly string[];
   /** One explanation for each incomplete file. */
   readonly problems: readonly string[];

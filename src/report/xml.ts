@@ -1,7 +1,5 @@
-/** An XML element with attributes and either text or children. */
 export interface XmlElement {
   readonly name: string;
-  /** Undefined attributes are omitted. */
   readonly attributes?: Readonly<Record<string, string | number | undefined>>;
   readonly text?: string;
   readonly children?: readonly XmlElement[];

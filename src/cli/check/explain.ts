@@ -1,10 +1,15 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { IsolationResult } from '../../../checker/index.ts';
-import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
+
 import { runPaths } from '../../results/paths.ts';
-import { explainFile, makeDirectory, writeFailure } from '../../report/failure/files.ts';
-import { isolationMarkdown } from '../../report/isolation/markdown.ts';
+import {
+  explainFile,
+  type ExplainOptions,
+  makeDirectory,
+  writeFailure,
+} from '../../report/failure/files.ts';
+import { isolationMarkdown } from '../../report/isolation/documents.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
@@ -18,33 +23,21 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 export async function explainCheck(
   file: string,
   verdict: JudgeVerdict,
-  {
-    history = file,
-    directory,
-    stem,
-    reading,
-    signal,
-  }: {
+  options: Omit<ExplainOptions, 'directory'> & {
     /** The path of the history inside a directory or an archive. */
     readonly history?: string;
     readonly directory: string | undefined;
-    readonly stem: string;
-    readonly reading?: HistoryReadSettings | undefined;
-    readonly signal?: AbortSignal | undefined;
   },
 ): Promise<string> {
+  const { history = file, directory, signal } = options;
   const paths = runPaths(file);
   const isRun = existsSync(paths.manifest);
   if (isRun && directory === undefined) {
     await writeFailure(paths, verdict, signal);
     return path.join(paths.failureDir, 'explain.md');
   }
-  return explainFile(isRun ? paths.history : history, verdict, {
-    directory: directory ?? '.',
-    stem,
-    reading,
-    signal,
-  });
+  const source = isRun ? paths.history : history;
+  return explainFile(source, verdict, { ...options, directory: directory ?? '.' });
 }
 
 /** Writes the explanation of the anomalies in a transaction history and returns its path. */

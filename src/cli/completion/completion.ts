@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
-import { bashScript } from './bash.ts';
+import { bashScript, zshScript } from './posix.ts';
 import { listCommands, type CompletionCommand } from './commands.ts';
 import { fishScript } from './fish.ts';
 import type { Shell } from './shells.ts';
 import { listCompletions } from './values.ts';
-import { zshScript } from './zsh.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
 const SCRIPTS: Readonly<Record<Shell, (commands: readonly CompletionCommand[]) => string>> = {

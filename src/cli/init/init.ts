@@ -86,7 +86,7 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
     ...(workflow === undefined ? [] : [workflow]),
   ];
   if (isEtcdStore) process.stdout.write(`found etcd at ${address}\n`);
-  for (const file of files) process.stdout.write(`${writeIfAbsent(file)}\n`);
+  for (const file of files) process.stdout.write(`${writeIfAbsent(file.path, file.text)}\n`);
   if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
@@ -160,13 +160,7 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
   return { nodes: 1, basePort: port - 1 };
 }
 
-function writeIfAbsent({
-  path: file,
-  text,
-}: {
-  readonly path: string;
-  readonly text: string;
-}): string {
+function writeIfAbsent(file: string, text: string): string {
   try {
     mkdirSync(path.dirname(file), { recursive: true });
     writeFileSync(file, text, { flag: 'wx' });
@@ -182,14 +176,10 @@ async function firstRun({ target, workloads, options }: InitialSuite): Promise<E
   const texts = Object.entries(options).map(([name, value]) => [name, String(value)] as const);
   const args = optionsToArgs(Object.fromEntries(texts));
   const [, entryPoint = ''] = process.argv;
-  const what = ['--target', target, '--workload', workloads[0]];
-  const child = spawn(
-    process.execPath,
-    [entryPoint, 'run', ...what, ...args, '--duration', '10s'],
-    {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    },
-  );
+  const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];
+  const child = spawn(process.execPath, [entryPoint, ...run], {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  });
   // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.
   const wait = (): void => {};
   process.on('SIGINT', wait);

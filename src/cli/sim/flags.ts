@@ -13,7 +13,6 @@ import {
 } from '../../experiments/run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 
-/** The parsed command-line flags of `gong sim`. */
 export interface SimFlags {
   readonly seed?: string;
   readonly seeds?: string;
@@ -145,12 +144,8 @@ function readTask(flags: SimFlags): SimTask {
         fix: 'remove these flags, or edit the file',
       });
     }
-    const source = {
-      type: 'schedule',
-      file: schedule,
-      scenario: readSimSchedule(schedule),
-    } as const;
-    return { type: 'one', source };
+    const scenario = readSimSchedule(schedule);
+    return { type: 'one', source: { type: 'schedule', file: schedule, scenario } };
   }
   if (seed !== undefined) return { type: 'one', source: { type: 'seed', seed } };
   const fallback = flags.duration === undefined ? SEEDS_DEFAULT : SEEDS_ENDLESS;

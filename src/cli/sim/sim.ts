@@ -1,8 +1,19 @@
+import type { WriteStream } from 'node:tty';
 import { simulate } from '../../experiments/sim/simulate.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { readSimFlags, type SimFlags, simTimeWarning } from './flags.ts';
-import { makeSimView } from './view.ts';
+import type { SearchProgress } from '../../sim/search/index.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import type { SearchExtent, SimOutput } from '../../experiments/sim/plan.ts';
+import { failureMessage } from '../../lib/failure-message.ts';
+import { sendFailure } from '../../report/text/print-failure.ts';
+import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+
+const BAR_COLUMNS = 24;
+/** The interval between progress updates on a terminal (`DRAW_NS`) and elsewhere (`LINE_NS`). */
+const DRAW_NS = 200 * MILLISECOND;
+const LINE_NS = 10 * SECOND;
 
 /** Runs `gong sim`. See `simulate` for the exit codes. @throws UserError (`usage`) */
 export async function simVerb(flags: SimFlags): Promise<ExitCode> {
@@ -17,4 +28,56 @@ export async function simVerb(flags: SimFlags): Promise<ExitCode> {
   } finally {
     output.close();
   }
+}
+
+/** Creates a view that redraws progress on a terminal, and otherwise prints periodic lines. */
+export function makeSimView(
+  stream: Screen & Pick<WriteStream, 'isTTY'>,
+  flags: { readonly json?: boolean } = {},
+): SimOutput & { close(): void } {
+  const block = isLive(stream, flags) ? new LiveBlock(stream) : undefined;
+  let shownNs = -Infinity;
+  const isDue = (): boolean => {
+    const nowNs = performance.now() * MILLISECOND;
+    if (nowNs - shownNs < (block === undefined ? LINE_NS : DRAW_NS)) return false;
+    const isFirst = shownNs === -Infinity;
+    shownNs = nowNs;
+    // Skip the first plain line, so that a short run prints no progress.
+    return block !== undefined || !isFirst;
+  };
+  const show = (line: string, share?: number): void => {
+    if (!isDue()) return;
+    if (block === undefined) stream.write(`  ${line}\n`);
+    else
+      block.draw([`  ${share === undefined ? '' : `${progressBar(share, BAR_COLUMNS)}  `}${line}`]);
+  };
+  const printNotice = (text: string): void =>
+    block === undefined ? void stream.write(text) : block.print(text);
+  return {
+    printText(text) {
+      block?.erase();
+      if (flags.json !== true) process.stdout.write(text);
+    },
+    printJson(value) {
+      if (flags.json === true) process.stdout.write(`${JSON.stringify(value)}\n`);
+    },
+    printNotice,
+    printError(error) {
+      printNotice(failureMessage(error));
+      sendFailure(error);
+    },
+    showProgress: (progress, extent) => show(progressLine(progress, extent), extent.share),
+    showStatus: show,
+    close: () => block?.erase(),
+  };
+}
+
+function progressLine(
+  { done, simulatedNs, wallNs }: SearchProgress,
+  { seeds: all, defect }: SearchExtent,
+): string {
+  const seeds = all === undefined ? `${done} seeds` : `${done} of ${all} seeds`;
+  const simulated = `${Math.round(simulatedNs / SECOND)} s simulated`;
+  const prefix = defect === undefined ? '' : `${defect}  `;
+  return `${prefix}${seeds} in ${formatDuration(wallNs)}, ${simulated}`;
 }

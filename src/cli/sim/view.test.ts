@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { progressBar } from '../../report/text/live-block.ts';
-import { makeSimView } from './view.ts';
+import { makeSimView } from './sim.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 const PROGRESS = { done: 25, simulatedNs: 1500 * SECOND, wallNs: 10 * SECOND };

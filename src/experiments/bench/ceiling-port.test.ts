@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { claimPorts, assignPorts, portsFrom } from '../../clusters/local/ports.ts';
 import { nodeId } from '../../contracts/names.ts';
-import { ceilingPort, claimCeilingPort } from './ceiling-port.ts';
+import { ceilingPort, claimCeilingPort } from './measure-all.ts';
 
 test.each([2, 3, 5])('with %i nodes the bare server takes the port of an unused link', (count) => {
   const nodes = Array.from({ length: count }, (_, i) => nodeId(`n${i + 1}`));

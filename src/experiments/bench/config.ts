@@ -23,14 +23,10 @@ import { CANARY_CLIENTS, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
 
-/** The parsed command-line flags of `gong bench`. */
-export interface BenchFlags {
-  readonly target: string;
-  readonly defect?: string;
-  readonly endpoints?: string;
-  readonly nodes?: string;
-  readonly set: readonly string[];
-  readonly readMode?: string;
+type ClusterFlag = 'target' | 'defect' | 'endpoints' | 'nodes' | 'set' | 'readMode' | 'basePort';
+type CommandFlag = 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
+
+export interface BenchFlags extends Pick<RunFlags, ClusterFlag | CommandFlag> {
   readonly operations: string;
   readonly keys: string;
   readonly distribution: string;
@@ -41,16 +37,9 @@ export interface BenchFlags {
   readonly knee?: string;
   readonly maxErrorRate?: string;
   readonly ceiling: boolean;
-  readonly basePort?: string;
-  readonly seed?: string;
-  readonly dryRun?: boolean;
-  readonly resultsDir: string;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
 }
 
 export interface BenchConfig {
-  /** The configuration of the cluster and the canary clients. */
   readonly run: RunConfig;
   /** The `gong run` flags that would start the same cluster. */
   readonly runFlags: RunFlags;

@@ -14,7 +14,6 @@ import type { BenchConfig } from './config.ts';
 
 export const BENCH_SCHEMA = 1;
 
-/** The results collected so far. */
 export interface BenchResults {
   readonly figures: readonly Measurement[];
   readonly knees: readonly Knee[];
@@ -51,13 +50,8 @@ export interface BenchJson extends BenchResults {
 export function benchJson(
   { run, data, maxErrorRate }: BenchConfig,
   measured: BenchResults,
-  ended: {
-    readonly exit: ExitCode;
-    readonly interrupted: boolean;
-    readonly directory: string;
+  ended: Pick<BenchJson, 'exit' | 'interrupted' | 'directory' | 'program' | 'gateFailures'> & {
     readonly verdict: JudgeVerdict | undefined;
-    readonly program?: TestedProgram | null;
-    readonly gateFailures: readonly GateFailure[];
   },
 ): BenchJson {
   const { exit, interrupted, directory, verdict, gateFailures } = ended;

@@ -11,8 +11,10 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { claimCeilingPort } from './ceiling-port.ts';
 import type { BenchConfig } from './config.ts';
+import { describePortOwner } from '../../clusters/local/port-owner.ts';
+import { bindError, type ClaimedPorts, claimPorts, portCount } from '../../clusters/local/ports.ts';
+import { UserError } from '../../lib/user-error.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const LEAD_IN_MS = 300;
@@ -24,7 +26,6 @@ export interface BenchLoad {
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
-  /** Prints a progress line. */
   readonly log: (text: string) => void;
   /** Counts the operations that belong to no measurement. */
   readonly unmeasured: OperationCounter;
@@ -38,7 +39,7 @@ export async function measureAll(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const { run, operations, data, connections, measuredMs, ratePerSecond, knee } = config;
+  const { run, operations, data } = config;
   const beganNs = clock.now();
   const store = new BenchCluster(run.target, cluster);
   const prepared: PrepareOptions = { store, operations, data, clock, signal, unmeasured };
@@ -53,16 +54,12 @@ export async function measureAll(
   await sender.ready;
   log('warming up\n');
   await measureMatrix({
+    ...config,
     ...prepared,
     sender,
     seed: run.seed,
     ceilingUrl: ceiling?.url,
-    connections,
-    ratePerSecond,
-    knee,
     leadInMs: LEAD_IN_MS,
-    measuredMs,
-    onCounting: config.onCounting,
     onFigures,
     onKnee,
   });
@@ -79,4 +76,33 @@ async function startCeilingServer(
   const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
   const port = defined(ports[0], 'the claimed port');
   return owned.use(await startCeiling({ directory: logsDir, port, answers }));
+}
+
+/**
+ * The port of the bare server under `--base-port`. The nodes of a benchmark connect to each other
+ * directly, so the first port for link proxies is free. A single node has no such port, and the bare
+ * server takes the port after those of the cluster.
+ */
+export function ceilingPort(basePort: number, nodes: number): number {
+  return basePort + 1 + (nodes === 1 ? portCount(nodes) : 2 * nodes);
+}
+
+/** @throws UserError (`infrastructure`, GONG-E541) if the port that `--base-port` implies is in use */
+export async function claimCeilingPort(
+  basePort: number | undefined,
+  nodes: number,
+): Promise<ClaimedPorts> {
+  if (basePort === undefined) return claimPorts(1);
+  const port = ceilingPort(basePort, nodes);
+  const cause = await bindError(port);
+  if (cause === undefined) return { ports: [port], [Symbol.asyncDispose]: async () => {} };
+  const owner = await describePortOwner(port);
+  throw new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E541',
+    what: `port ${port} for the bare HTTP server is in use`,
+    why: owner === undefined ? cause.message : `port ${port} is used by ${owner}`,
+    fix: 'stop that process, or pass another --base-port, or pass --no-ceiling',
+    cause,
+  });
 }

@@ -8,7 +8,6 @@ const REGISTERS = ['cas-register', 'register'];
 const TRANSACTIONS = ['multi-register'];
 
 type OperationKind = Pick<BenchOperation, 'type' | 'readShare'> & {
-  /** The functions that the target's clients must support. */
   readonly functions: readonly string[];
   readonly models: readonly string[];
 };

@@ -26,22 +26,14 @@ export interface BenchReportOptions extends RunContext {
 export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   const { flags, bench, measured, paths, signals, clock } = end;
   const outcome = applyErrorGate(end);
-  const { result, verdict, program, exits, errors } = outcome;
+  const { verdict, program, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
     decideRunExit(outcome, { signals }),
     isEmpty ? EXIT.provedNothing : EXIT.pass,
   ]);
   const interrupted = signals.exit !== undefined;
-  const facts = collectRunFacts({
-    exit: known,
-    isInterrupted: interrupted,
-    result,
-    verdict,
-    exits,
-    errors,
-    expectations: undefined,
-  });
+  const facts = collectRunFacts({ ...outcome, exit: known, isInterrupted: interrupted });
   const parts = { paths, flags: bench.runFlags };
   printErrors(errors, parts);
   const isJson = flags.json === true;
@@ -97,13 +89,8 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
 }
 
 /** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
-function applyErrorGate({
-  bench,
-  outcome,
-  measured,
-  paths,
-  clock,
-}: BenchReportOptions): RunExecution {
+function applyErrorGate(options: BenchReportOptions): RunExecution {
+  const { bench, outcome, measured, paths, clock } = options;
   const { result, errors } = outcome;
   const { maxErrorRate, knee } = bench;
   const failure = checkErrorRate(measured, { maxErrorRate, isKneeSearch: knee !== undefined });

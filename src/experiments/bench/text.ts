@@ -1,19 +1,23 @@
-import { describeCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import {
+  describeCounts,
+  type OperationCounts,
+  sumCounts,
+} from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
-import type { Measurement, ResourceUse } from './load/measurement.ts';
+import { fellBehind, type Measurement, type ResourceUse } from './load/measurement.ts';
 import type { Knee, KneeReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { BenchResults } from './document.ts';
 import { SLOW_ERROR_NS } from './load/ledger.ts';
-import { describeLimits, describeOtherLoad } from './limit-text.ts';
+import { assertNever } from '../../lib/assert.ts';
 
+/** Above this CPU use by other programs, the results get a warning. */
+const OTHERS_CORES_MAX = 0.35;
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
-/** Formats the plan that is printed before the benchmark starts. */
 export function describeBench(config: BenchConfig): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { nodes, target, endpoints, seed } = run;
@@ -34,7 +38,6 @@ export function describeBench(config: BenchConfig): string {
   ].join('\n');
 }
 
-/** Formats the progress line for one finished measurement. */
 export function describeStep({ operation, connections, ...figures }: Measurement): string {
   const { perSecond, latency, askedPerSecond, errorRate } = figures;
   const requested = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
@@ -181,4 +184,52 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 function findHiddenStallNs({ errorKinds, latency }: Measurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
   return longestNs >= SLOW_ERROR_NS && longestNs > latency.maxNs ? longestNs : undefined;
+}
+
+/** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
+function describeLimits(figures: readonly Measurement[]): readonly string[] {
+  const fastest = new Map<string, Measurement>();
+  for (const one of figures) {
+    const known = fastest.get(one.operation);
+    if (known === undefined || one.perSecond > known.perSecond) fastest.set(one.operation, one);
+  }
+  return Array.from(
+    Map.groupBy(fastest.values(), explainLimit),
+    ([why, alike]) => `limit    ${alike.map(({ operation }) => operation).join(', ')}: ${why}`,
+  );
+}
+
+function explainLimit(figures: Measurement): string {
+  const { limit, askedPerSecond } = figures;
+  switch (limit.type) {
+    case 'generator':
+      return 'the load generator is saturated: throughput is understated and latency overstated';
+    case 'server':
+      return `the server is saturated: a thread of ${limit.node} is always busy`;
+    case 'machine':
+      return 'the machine is saturated: all cores are in use';
+    case 'waiting':
+      if (fellBehind(figures)) {
+        return (
+          'no process is saturated, but a backlog built up: the store stalled, or the rate ' +
+          'needs more --connections'
+        );
+      }
+      return askedPerSecond !== null
+        ? 'no process is saturated: the requested rate was reached'
+        : 'no process is saturated: operations wait for disk, network or other nodes';
+    case 'unknown':
+      return 'unknown: this system does not report CPU use per process';
+    default:
+      return assertNever(limit);
+  }
+}
+
+/** Returns a warning if other programs used a significant share of the CPU. */
+function describeOtherLoad(figures: readonly Measurement[]): readonly string[] {
+  const most = Math.max(0, ...figures.map(({ othersCores }) => othersCores ?? 0));
+  if (most <= OTHERS_CORES_MAX) return [];
+  return [
+    `note     other programs used up to ${most.toFixed(1)} cores: the store is faster on an idle machine`,
+  ];
 }

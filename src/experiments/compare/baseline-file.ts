@@ -6,7 +6,6 @@ import { readAsUtf8 } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { errorMessage } from '../../lib/text.ts';
 
-/** The baseline runs of one machine type. */
 export interface BaselineRuns {
   /** Records the load and the versions that the runs used. */
   readonly manifest: Manifest;

@@ -2,7 +2,14 @@ import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { isMeasured, type MeasuredRun } from './comparison-report.ts';
 import { type ComparedMetric, defaultMetrics } from './metrics.ts';
-import { planPair } from './order.ts';
+import {
+  buildSharedArgs,
+  createRunTemplate,
+  planPair,
+  type RunSeries,
+  type RunTemplate,
+  type SeriesRequest,
+} from './series.ts';
 import { machineKind } from '../../results/machine.ts';
 import { runPaths } from '../../results/paths.ts';
 import { COMPARE_SUITE, createComparisonDir } from '../../results/run-dir.ts';
@@ -20,13 +27,6 @@ import { readMeasuredRun } from './measured-run.ts';
 import { refuseUnequal } from './comparable.ts';
 import type { ComparisonOptions } from './pairs.ts';
 import { type ComparisonPlan, selectMetrics } from './plan.ts';
-import {
-  buildSharedArgs,
-  createRunTemplate,
-  type RunSeries,
-  type RunTemplate,
-  type SeriesRequest,
-} from './series.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
 

@@ -6,7 +6,6 @@ import { usageError } from '../../lib/failure-message.ts';
 /** A property that must be equal in all compared runs but is not. */
 export interface RunMismatch {
   readonly name: string;
-  /** The distinct values. */
   readonly values: readonly string[];
 }
 
@@ -42,7 +41,6 @@ function toKebabCase(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Returns the differences that make these runs incomparable. */
 export function findMismatches(runs: readonly Manifest[]): readonly RunMismatch[] {
   return MUST_MATCH.flatMap(([name, of]) => {
     // Older manifests lack some fields. A missing value is not a difference.

@@ -1,7 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { ComparisonResult } from './result.ts';
+import {
+  type ComparisonResult,
+  describeErrorRegression,
+  findDisqualifiedLeader,
+} from './result.ts';
 import { shellQuote } from '../../report/index.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir } from '../../results/run-dir.ts';
@@ -10,14 +14,18 @@ import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag } from '../run/flag-values.ts';
-import { interruptionReasons, type FailureReason, type SetOutcome } from '../outcome/outcome.ts';
+import {
+  decideOutcome,
+  type FailureReason,
+  interruptionReasons,
+  type SetOutcome,
+} from '../outcome/outcome.ts';
 import { publish, outcomeJunit } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument } from './document.ts';
 import { SeriesView } from './live.ts';
-import { decideComparison } from './outcome.ts';
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { comparePairsOfRuns, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
@@ -27,6 +35,7 @@ import { runsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage } from '../../lib/text.ts';
+import { decideAnswer, describeAnswer } from './answer.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
 export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
@@ -171,4 +180,42 @@ function parsePrecision(text: string): number {
     why: 'the precision is the smallest relative difference that the comparison must detect',
     fix: 'for example --precision 5%',
   });
+}
+
+/**
+ * Decides the exit code of a comparison: 4 if the second variant is worse or fails more often, 2 if
+ * the result is inconclusive, or a more severe exit code of a run.
+ *
+ * @param problems - additional reasons to fail, such as an interruption
+ */
+export function decideComparison(
+  result: ComparisonResult,
+  problems: readonly FailureReason[],
+): SetOutcome {
+  const { runs, names } = result;
+  return decideOutcome(
+    runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' })),
+    [...problems, ...reasonsOfAnswer(result)],
+  );
+}
+
+function reasonsOfAnswer(result: ComparisonResult): readonly FailureReason[] {
+  const { report, names } = result;
+  const answer = decideAnswer(report.primary);
+  const text = describeAnswer(report.primary);
+  const regression = (why: string): FailureReason => ({
+    exit: EXIT.regression,
+    subject: names[1],
+    text: why,
+  });
+  const errors = describeErrorRegression(result);
+  // A higher error rate decides the comparison, whatever the metric shows.
+  if (errors !== undefined) return [errors, ...(answer === 'worse' ? [text] : [])].map(regression);
+  if (answer === 'cannot tell') return [{ exit: EXIT.unknown, subject: null, text }];
+  if (answer !== 'worse') return [];
+  const veto = findDisqualifiedLeader(result, report.primary);
+  if (veto === undefined) return [regression(text)];
+  // The first variant may be faster only because of the defect that disqualifies it.
+  const doubt = `its ${report.primary.metric.title} is not a fair reference: ${veto.why}`;
+  return [{ exit: EXIT.unknown, subject: names[0], text: doubt }];
 }

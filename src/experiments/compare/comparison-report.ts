@@ -29,7 +29,6 @@ export interface MeasuredRun {
   /** Violations that `--expect` or the promise of the target excuses. */
   readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
   readonly operations?: OperationCounts | null;
-  /** The name and version of the tested program. */
   readonly program?: string | null;
 }
 

@@ -15,7 +15,6 @@ import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { selectMetrics } from './plan.ts';
 
-/** The stored runs of one directory, ordered by start time. */
 interface RunGroup {
   readonly name: string;
   readonly runs: readonly { readonly directory: string; readonly manifest: Manifest }[];
@@ -109,8 +108,6 @@ export async function findRunDirectories(directory: string): Promise<readonly st
 }
 
 async function isRun(directory: string): Promise<boolean> {
-  return stat(runPaths(directory).manifest).then(
-    (entry) => entry.isFile(),
-    () => false,
-  );
+  const entry = await stat(runPaths(directory).manifest).catch(() => undefined);
+  return entry?.isFile() === true;
 }

@@ -78,18 +78,8 @@ export function buildComparisonDocument(
 }
 
 function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
-  const { metric, medians, comparison } = one;
-  const { name, title, unit } = metric;
-  const { pairs, ratio, low, high } = comparison;
-  return {
-    metric: name,
-    title,
-    unit,
-    answer: finalAnswer(result, one),
-    medians,
-    pairs,
-    ratio,
-    low,
-    high,
-  };
+  const { name: metric, title, unit } = one.metric;
+  const { pairs, ratio, low, high } = one.comparison;
+  const answer = finalAnswer(result, one);
+  return { metric, title, unit, answer, medians: one.medians, pairs, ratio, low, high };
 }

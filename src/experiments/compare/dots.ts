@@ -3,7 +3,6 @@ import { median } from './comparison-report.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { Html, html } from '../../report/html/html.ts';
 
-/** The runs of one variant or one sweep combination. */
 export interface DotRow {
   readonly name: string;
   readonly runs: readonly { readonly about: string; readonly value: number }[];

@@ -25,7 +25,6 @@ export class SeriesView {
     this.#block = isLive(stream, flags) ? new LiveBlock(stream) : undefined;
   }
 
-  /** Prints a permanent message. */
   print(text: string): void {
     if (this.#block === undefined) this.#screen.write(text);
     else this.#block.print(text);

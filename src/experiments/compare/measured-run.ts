@@ -40,13 +40,15 @@ export async function readMeasuredRun(
   const isComplete = MEASURABLE_EXITS.has(exit) && outcome?.interrupted === false;
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
+  const valid = isPromised || verdict?.valid;
   return {
     ...position,
     seed: manifest?.seed ?? '',
     directory,
     startedAt: manifest?.startedAt ?? null,
     exit,
-    kept: decideConsistency(isPromised || verdict?.valid, isComplete),
+    // An incomplete run can show a violation, but it cannot show the absence of one.
+    kept: valid === false || (valid === true && isComplete) ? valid : null,
     values: isComplete ? measureMetrics(record, metrics) : {},
     why,
     excused,
@@ -69,15 +71,6 @@ function countOperations({ statistics, load }: RunRecord): OperationCounts | nul
   const errorKinds = errors.filter(({ count }) => count > 0).map((one) => ({ ...one, maxNs: 0 }));
   tally.add({ succeeded: ok, errorKinds });
   return tally.counts();
-}
-
-/** An incomplete run can show a violation, but it cannot show the absence of one. */
-function decideConsistency(
-  valid: boolean | 'unknown' | undefined,
-  isComplete: boolean,
-): boolean | null {
-  if (valid === false) return false;
-  return valid === true && isComplete ? true : null;
 }
 
 function measureMetrics(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { planPair } from './order.ts';
+import { planPair } from './series.ts';
 
 test('each pair runs both variants with the same seed, in random order', () => {
   const pairs = Array.from({ length: 20 }, (_, i) => planPair('7', i + 1));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { MeasuredRun } from './comparison-report.ts';
 import { sampleComparison, withFailedOperations } from './testing/sample-comparison.ts';
 import { buildComparisonDocument } from './document.ts';
-import { decideComparison } from './outcome.ts';
+import { decideComparison } from './compare.ts';
 import { formatComparisonText } from './text.ts';
 
 /** Compares 20 pairs in which the second variant has `times` the latency of the first. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { sampleComparison } from './testing/sample-comparison.ts';
 import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
-import { decideComparison } from './outcome.ts';
+import { decideComparison } from './compare.ts';
 import { comparisonPage } from './page.ts';
 import { runsCsv } from './runs-csv.ts';
 

@@ -1,14 +1,12 @@
 import { compareRuns, isMeasured, type MeasuredRun, runsOfVariant } from './comparison-report.ts';
-import { planPair } from './order.ts';
+import { planPair, type RunSeries } from './series.ts';
 import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
-import type { RunSeries } from './series.ts';
 import type { BaselineRuns } from './baseline-file.ts';
 
 /** A comparison stops after this many failed runs of a variant, or if its first run fails. */
 const FAILED_RUNS_MAX = 3;
 
-/** The validated options of a comparison that performs runs. */
 export interface ComparisonOptions {
   readonly plan: ComparisonPlan;
   readonly precision: number;

@@ -8,12 +8,15 @@ import {
   listPrograms,
   runsOfVariant,
 } from './comparison-report.ts';
-import { countViolations, describeCorrectness } from './correctness.ts';
-import { describeHigherErrorRate, findDisqualification } from './disqualify.ts';
+import {
+  countViolations,
+  describeCorrectness,
+  describeHigherErrorRate,
+  findDisqualification,
+} from './correctness.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
 import { plural } from '../../lib/text.ts';
 
-/** Why a comparison stopped. */
 export type StopReason =
   /** The result is conclusive. */
   | { readonly type: 'known' }
@@ -27,7 +30,6 @@ export type StopReason =
   | { readonly type: 'failed'; readonly variant: number };
 
 export interface ComparisonResult {
-  /** The names of the reference variant and the candidate. */
   readonly names: readonly [string, string];
   readonly runs: readonly MeasuredRun[];
   readonly report: ComparisonReport;
@@ -37,7 +39,6 @@ export interface ComparisonResult {
   readonly pairNs: number | undefined;
 }
 
-/** Returns the lines of text that summarize a comparison. */
 export function describeResult(result: ComparisonResult): {
   readonly headline: string;
   readonly ending: string;

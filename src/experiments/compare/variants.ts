@@ -1,6 +1,5 @@
 import { splitArgs, splitSetting } from '../run/flag-values.ts';
 
-/** A named configuration in a comparison or sweep. */
 export interface Variant {
   readonly name: string;
   /** The arguments that the variant adds to `gong run`. Sweep ids depend on this field's name. */

@@ -20,18 +20,14 @@ export type Check = {
   | { readonly status: 'warning' | 'cannot'; readonly fix: string; readonly detail?: string }
 );
 
-/** Whether one kind of run works on this machine. */
 export interface RunMode {
   readonly command: string;
   readonly works: boolean;
 }
 
 export interface Diagnosis {
-  /** The checks for every run. */
   readonly machine: readonly Check[];
-  /** The checks for `--cluster docker`. */
   readonly containers: readonly Check[];
-  /** The checks for third-party systems. */
   readonly systems: readonly Check[];
   readonly ways: readonly RunMode[];
   /** True if a default `gong run` works, with the reference node as local processes. */

@@ -9,9 +9,7 @@ export interface MachineFacts {
   readonly platform: string;
   readonly nodeVersion: string;
   readonly cores: number;
-  /** The one-minute load average. */
   readonly load: number;
-  /** The memory available to a new process. */
   readonly memoryBytes: number;
   readonly disks: readonly DiskFacts[];
   /** The limit on open file descriptors; undefined if it cannot be determined. */

@@ -7,7 +7,6 @@ import { errorMessage } from '../../lib/text.ts';
 import { claimPorts, portCount } from '../../clusters/local/ports.ts';
 import type { DiskFacts, EtcdFacts, MachineFacts } from './facts.ts';
 
-/** The default number of nodes of `gong run`. */
 const NODES = 5;
 const CLOCK_READS = 10_000;
 const CLOCK_SOURCE = '/sys/devices/system/clocksource/clocksource0/current_clocksource';
@@ -75,7 +74,6 @@ function clockStepNs(): number {
   return step;
 }
 
-/** Probes the etcd executable that `--target etcd` would start. */
 export function probeEtcd(): EtcdFacts {
   try {
     const output = execFileSync('etcd', ['--version'], { encoding: 'utf8', stdio: 'pipe' });

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { insertExec } from './start-command.ts';
+import { insertExec } from './target-file.ts';
 
 test.each([
   ['./store --port {port}', 'exec ./store --port {port}'],

@@ -4,7 +4,6 @@ import type { LoggedRun } from './log.ts';
 export interface RunChoice {
   readonly cell: Combination;
   readonly seed: string;
-  /** The reason for this choice, for the progress output. */
   readonly why: string;
 }
 

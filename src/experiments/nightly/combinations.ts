@@ -5,7 +5,6 @@ import type { SimulatedAmount } from './simulated.ts';
 export interface Combination {
   /** An id such as `store register kill a=b`, which is stable across nightly runs. */
   readonly id: string;
-  /** The target's name in reports. */
   readonly target: string;
   /** The options of `gong run` or `gong sim`, with camel-case names. */
   readonly options: CombinationOptions;
@@ -84,9 +83,8 @@ export function selectShard(
   combinations: readonly Combination[],
   { index, count }: { readonly index: number; readonly count: number },
 ): readonly Combination[] {
-  const byFaults = [
-    ...Map.groupBy(combinations, ({ options }) => options['nemesis']).values(),
-  ].flat();
-  const own = new Set(byFaults.filter((_, i) => i % count === index - 1));
+  const byFaults = Map.groupBy(combinations, ({ options }) => options['nemesis']);
+  const dealt = [...byFaults.values()].flat();
+  const own = new Set(dealt.filter((_, i) => i % count === index - 1));
   return combinations.filter((combination) => own.has(combination));
 }

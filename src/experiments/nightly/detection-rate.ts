@@ -4,7 +4,6 @@ export interface DetectionCounts {
   readonly found: number;
 }
 
-/** The significance level for a drop in the detection rate. */
 const SIGNIFICANCE_LEVEL = 0.01;
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findFatalLine } from './fatal-line.ts';
+import { findFatalLine } from './run-facts.ts';
 
 const NODE_SOURCE = ['file:///store.mjs:19', "    if (isFatal) throw new Error('x');", '      ^'];
 

@@ -5,7 +5,6 @@ import { readLogLines } from './log.ts';
 export const RESULT_FILE = 'night.json';
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_DIRECTORY = 'nights';
-/** The maximum depth at which results directories are searched. */
 const DEPTH_MAX = 6;
 
 export interface NightlySource {

@@ -22,7 +22,6 @@ type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 /** The history and the cluster log record the same fault within this time of each other. */
 const SAME_FAULT_NS = 1_000_000_000;
 
-/** The data needed to reproduce a failed run. */
 interface FailedRun {
   readonly faults: readonly InjectedFault[];
   readonly known: RunFaults;

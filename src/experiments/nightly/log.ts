@@ -3,8 +3,15 @@ import { z } from 'zod';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { writeError } from '../../results/write-error.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 
-/** A tested program and the name of its target in the suite. */
+const WITHOUT_TEST: ReadonlySet<number | null> = new Set([
+  null,
+  EXIT.usage,
+  EXIT.bug,
+  EXIT.infrastructure,
+]);
+
 export type TargetProgram = TestedProgram & { readonly target: string };
 
 export interface LoggedRun {
@@ -34,11 +41,8 @@ export interface LoggedRun {
   }[];
   /** The name of the target that was abandoned after this run. */
   readonly abandoned?: string;
-  /** The explanation of why the run did not pass. */
   readonly sentence?: string;
-  /** For a repeat: the name of the reproduction attempt. */
   readonly attempt?: string;
-  /** For a self-test: the planted bug. */
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
   /** For a self-test: true if `--expect` excused all of its violations. */
@@ -46,7 +50,6 @@ export interface LoggedRun {
   /** For a self-test with a client bug: the name of the store's crash, if it crashed. */
   readonly crash?: string;
   readonly directory?: string;
-  /** For a search run with real processes: the tested program. */
   readonly program?: TargetProgram;
   /** For a simulated run: the range of seeds to search, such as `1..10`. */
   readonly seeds?: string;
@@ -77,7 +80,6 @@ export interface NightlyMark {
 export interface MergeMark {
   readonly type: 'merged';
   readonly night: string;
-  /** The names of the shards' nightly runs. */
   readonly shards: readonly string[];
 }
 
@@ -159,4 +161,9 @@ function readLine(line: string): readonly NightlyLogLine[] {
   } catch {
     return [];
   }
+}
+
+/** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */
+export function hasTested(exit: number | null): boolean {
+  return !WITHOUT_TEST.has(exit);
 }

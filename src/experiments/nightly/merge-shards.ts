@@ -19,10 +19,12 @@ import {
 import { joinShards, formatShard } from './join-shards.ts';
 import { infrastructureReason, addReasons } from './outcome.ts';
 import type { NightlyFinding, ShardResult } from './result.ts';
-import { explainOutdated } from './outdated-shards.ts';
 import { noNightlyRunError, readShard, type ShardRun } from './read-shard.ts';
 import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
+
+/** The shards of one nightly run start within this time, which is half of a daily period. */
+const SAME_ROUND_MS = 12 * 3600 * 1000;
 
 interface MergeOptions {
   readonly resultsDir: string;
@@ -253,10 +255,8 @@ function refuseFailedSuites(sources: readonly NightlySource[], merges: readonly 
   );
   for (const [suite, own] of Map.groupBy(others, ({ night }) => parseSuiteName(night))) {
     if (chosen.has(suite) || own.every(({ night }) => merged.has(night))) continue;
-    const { exit } = joinShards(
-      own.map((source) => readShard(source).result),
-      suite,
-    );
+    const results = own.map((source) => readShard(source).result);
+    const { exit } = joinShards(results, suite);
     if (exit === EXIT.pass) continue;
     throw usageError({
       code: 'GONG-E561',
@@ -265,4 +265,55 @@ function refuseFailedSuites(sources: readonly NightlySource[], merges: readonly 
       fix: `merge each suite separately, with ${[suite, ...chosen].map((name) => `--suite ${shellQuote(name)}`).join(' and then ')}`,
     });
   }
+}
+
+/**
+ * Explains why a shard is older than the other shards, or returns undefined if it is current. A
+ * nightly run whose own directory the user passed is never outdated.
+ *
+ * @param merges - the merge marks in the logs of all machines and of the destination
+ */
+function explainOutdated(
+  shard: ShardRun,
+  all: readonly ShardRun[],
+  merges: readonly MergeMark[],
+): string | undefined {
+  if (shard.isNamed) return undefined;
+  const order = ({ result }: ShardRun): string => `${result.startedAt} ${result.night}`;
+  const later = all.filter((other) => order(other) > order(shard));
+  const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
+  const companions = new Set(own.flatMap(({ shards }) => shards));
+  const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
+  if (isUsed || isLeftOver(shard, all)) return 'another shard has run again since';
+  const [target] = later.flatMap((other) => listChangedTargets(shard, other));
+  return target === undefined ? undefined : `a later shard tested another version of ${target}`;
+}
+
+type Versions = ReadonlyMap<string, string | null>;
+
+function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
+  const differ = (x: string | null | undefined, y: string | null | undefined): boolean =>
+    typeof x === 'string' && typeof y === 'string' && x !== y;
+  const versionsOf = ({ result }: ShardRun): Versions =>
+    new Map(result.programs?.map(({ target, version }) => [target, version]));
+  const changed = (own: Versions, other: Versions): readonly string[] =>
+    [...own.keys()].filter((target) => differ(own.get(target), other.get(target)));
+  return [...changed(a.builds, b.builds), ...changed(versionsOf(a), versionsOf(b))];
+}
+
+/**
+ * Returns true if a shard did not start this time, so that its latest result is from an earlier
+ * round. Such a shard ended before another began, and that other shard either began much later or
+ * has recently run more often.
+ */
+function isLeftOver(shard: ShardRun, all: readonly ShardRun[]): boolean {
+  return all.some((other) => {
+    const { startedAt } = other.result;
+    if (startedAt <= shard.endedAt) return false;
+    const isRecent = (at: string): boolean =>
+      Date.parse(startedAt) - Date.parse(at) < SAME_ROUND_MS;
+    const countRecent = ({ earlierStarts }: ShardRun): number =>
+      earlierStarts.filter(isRecent).length;
+    return !isRecent(shard.result.startedAt) || countRecent(other) > countRecent(shard);
+  });
 }

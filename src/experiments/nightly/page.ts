@@ -85,13 +85,8 @@ function renderList(title: string, lines: readonly string[]): Html {
 }
 
 function renderTrend({ runs, marks }: NightlyLog, { suite, night: current }: NightlyResult): Html {
-  const nights = [
-    ...new Set(
-      marks
-        .filter((mark) => mark.suite === suite && mark.night !== current)
-        .map(({ night }) => night),
-    ),
-  ];
+  const others = marks.filter((mark) => mark.suite === suite && mark.night !== current);
+  const nights = [...new Set(others.map(({ night }) => night))];
   const byNight = Map.groupBy(runs, ({ night }) => night);
   const rows = nights
     .slice(-TREND_ROWS_MAX)

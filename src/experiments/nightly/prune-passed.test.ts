@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readListedRun } from '../../report/index.ts';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { prunePassedRun } from './prune-passed.ts';
+import { prunePassedRun } from './scheduler.ts';
 
 test('pruning a passed run deletes its history but keeps its outcome for listings', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-shrink-'));

@@ -3,12 +3,11 @@ import path from 'node:path';
 import { z } from 'zod';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { type NightlyMark, type LoggedRun, readLogLines } from './log.ts';
+import { hasTested, type LoggedRun, type NightlyMark, readLogLines } from './log.ts';
 import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { FailureReason } from '../outcome/outcome.ts';
 import { LOG_FILE, type NightlySource, RESULT_FILE } from './find-nightly-runs.ts';
-import { hasTested } from './has-tested.ts';
 import {
   decideNightlyOutcome,
   infrastructureReason,
@@ -17,7 +16,6 @@ import {
 } from './outcome.ts';
 import { type ShardResult, summarizeNightlyRun, applyWorstRun } from './result.ts';
 
-/** The nightly run of one machine, ready to be merged. */
 export interface ShardRun {
   readonly folder: string;
   /** An incomplete shard does not know the combinations of the suite, and lists none. */

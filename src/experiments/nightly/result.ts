@@ -1,3 +1,4 @@
+import type { Shard } from '../sweep/matrix.ts';
 import { groupFindings } from './findings.ts';
 import type { NightlyLog, NightlyMark, LoggedRun, TargetProgram } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -26,11 +27,7 @@ export interface NightlyResult extends SetOutcome, SelfTestResults {
   readonly programs?: readonly TargetProgram[];
 }
 
-/** One part of a suite. The index starts at 1. */
-export interface Shard {
-  readonly index: number;
-  readonly count: number;
-}
+export type { Shard };
 
 /** The result of a simulated run, which is identical on every machine for the same seeds. */
 export interface SimulatedRun {
@@ -70,7 +67,6 @@ export interface CombinationResult {
   readonly lastAt: string | null;
 }
 
-/** The facts of a nightly run that its log does not record. */
 export interface NightlyContext {
   readonly mark: Pick<NightlyMark, 'night' | 'suite' | 'at'>;
   readonly shard: Shard;

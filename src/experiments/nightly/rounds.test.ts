@@ -2,11 +2,10 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { startOrResumeNightly } from './run-nightly.ts';
+import { readVersions, startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { Job } from './run-job.ts';
-import { readVersions } from './versions.ts';
 
 const COMBINATIONS = ['a', 'b'].map((id) => ({
   id,

@@ -2,7 +2,6 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { UserError } from '../../lib/user-error.ts';
 import type { Combination } from './combinations.ts';
-import { findFatalLine, GO_FRAME, GO_PANIC } from './fatal-line.ts';
 import { nameCrash, nameViolation } from './findings.ts';
 import type { LoggedRun } from './log.ts';
 import { hasCrashed, readRunRecord, type RunRecord } from '../../report/index.ts';
@@ -11,6 +10,19 @@ import { nodeLogPath } from '../../results/paths.ts';
 import { EXIT, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRun, describeFirstError } from './child-run.ts';
+
+/** Node.js prints the source line, a caret, the thrown value, and then this line. */
+const NODE_TRAILER = /^Node\.js v\d/;
+const CARET = /^\s*\^+\s*$/;
+/** Go prints this line, and then the stack of every goroutine. */
+const GO_PANIC: RegExp = /^(panic|fatal error): /;
+const GO_FRAME: RegExp = /\.go:\d+|^goroutine \d+/;
+/** Rust prints the message on the following line. */
+const RUST_PANIC = /panicked at .*:$/;
+const FATAL = /\b(fatal|panic|panicked)\b|\bassert(ion)?\b.*\bfail|^Exception in thread|what\(\):/i;
+/** Lines that runtimes and shells print after the cause. */
+const TRAILER =
+  /^(Aborted|exit status \d+|note: run with|stack backtrace:|\s*\.\.\. \d+ more|\s*[\]}]\s*$)/;
 
 /** The part of a log line that comes from the run itself. */
 export type RunFacts = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
@@ -97,4 +109,17 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
   } finally {
     input.destroy();
   }
+}
+
+/** Picks the cause of a crash from the last lines of a node's log, without stack frames. */
+export function findFatalLine(lines: readonly string[]): string | undefined {
+  if (NODE_TRAILER.test(lines.at(-1) ?? '')) {
+    const caret = lines.findLastIndex((line) => CARET.test(line));
+    const thrown = lines.slice(caret + 1, -1);
+    return (thrown.find((line) => /^\S*(Error|Exception)\b/.test(line)) ?? thrown[0])?.trim();
+  }
+  const fatal = lines.findLastIndex((line) => FATAL.test(line) && !GO_FRAME.test(line));
+  const line = lines[fatal];
+  if (line === undefined) return lines.findLast((each) => !TRAILER.test(each))?.trim();
+  return (RUST_PANIC.test(line) ? (lines[fatal + 1] ?? line) : line).trim();
 }

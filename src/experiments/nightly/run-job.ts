@@ -2,11 +2,10 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Combination } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import { hasTested, type LoggedRun } from './log.ts';
 import { writeError } from '../../results/write-error.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
-import { hasTested } from './has-tested.ts';
 import { readCrash, readSearchFacts, type RunFacts, explanationField } from './run-facts.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 

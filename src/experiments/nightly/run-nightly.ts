@@ -1,6 +1,7 @@
+import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
-import { type Combination, selectShard } from './combinations.ts';
+import { type Combination, optionsToArgs, selectShard } from './combinations.ts';
 import { NightlyLog, type NightlyMark } from './log.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
@@ -13,12 +14,14 @@ import { type NightlyResult, type Shard, summarizeNightlyRun } from './result.ts
 import { removeOldResults } from './remove-old.ts';
 import { childRunner, type RunJob } from './run-job.ts';
 import { printProgress, type SavedNightlyRun, saveNightlyReports } from './save.ts';
-import type { ResolvedSuite } from './suite.ts';
+import { type ResolvedSuite, toRunFlags } from './suite.ts';
 import { ARGV_FROM_ENV } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
 import { takeWebhook } from './digest.ts';
-import { readVersions } from './versions.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { readRunConfig } from '../run/options.ts';
+import { digestInputs } from '../sweep/inputs.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;
@@ -185,4 +188,48 @@ function findUnfinished({ marks }: NightlyLog, which: NightlyKey): NightlyMark |
   const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
   const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUME_WINDOW_MS;
   return last?.type === 'begin' && isRecent ? last : undefined;
+}
+
+/**
+ * Computes a version hash for each combination. A target's files are read once for all its
+ * combinations.
+ *
+ * @param cells - those of all shards, so that every shard gets the same digest for a target
+ * @param revision - the revision of Gong
+ */
+export async function readVersions(
+  cells: readonly Combination[],
+  revision: string,
+): Promise<Required<Pick<SchedulerOptions, 'versionOf' | 'buildOf'>>> {
+  const builds = new Map<string, string>();
+  const real = cells.filter(({ simulated }) => simulated === undefined);
+  for (const [target, own] of Map.groupBy(real, (cell) => cell.target)) {
+    builds.set(target, await digestTarget(own, revision));
+  }
+  const buildOf = ({ simulated, target }: Combination): string | undefined =>
+    simulated === undefined ? builds.get(target) : undefined;
+  // The default duration depends on the budget, which may differ when a nightly run is resumed.
+  const versionOf = (cell: Combination): string =>
+    digest([buildOf(cell) ?? revision, { ...cell.options, duration: undefined }]);
+  return { versionOf, buildOf };
+}
+
+async function digestTarget(cells: readonly Combination[], revision: string): Promise<string> {
+  const runs = [];
+  for (const { options } of cells) {
+    runs.push({ config: await readRunConfig(toRunFlags(options)), args: optionsToArgs(options) });
+  }
+  const isBuiltIn = runs.some(({ config }) => !config.isTargetFile);
+  try {
+    // The names of the inputs are paths, which differ between machines.
+    return digest([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);
+  } catch (error) {
+    // The program is not installed. The first run reports that, and the other targets are still tested.
+    if (error instanceof UserError) return digest([revision]);
+    throw error;
+  }
+}
+
+function digest(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 }

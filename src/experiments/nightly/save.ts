@@ -8,7 +8,6 @@ import { nightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
 import { nightlyMarkdown } from './text.ts';
 
-/** The result of a nightly run and the directory of its reports. */
 export interface SavedNightlyRun {
   readonly folder: string;
   readonly result: NightlyResult;
@@ -41,7 +40,6 @@ export function printProgress(text: string): void {
   process.stderr.write(text.replaceAll('##[', '## ['));
 }
 
-/** Prints the result and returns its exit code. */
 export function printNightlyResult(
   folder: string,
   result: NightlyResult,

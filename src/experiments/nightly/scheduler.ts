@@ -1,20 +1,21 @@
+import { readFile, rm } from 'node:fs/promises';
 import { UserError } from '../../lib/user-error.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import { chooseRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
 import { groupFindings } from './findings.ts';
-import type { NightlyLog, LoggedRun } from './log.ts';
+import { hasTested, type LoggedRun, type NightlyLog } from './log.ts';
 import { shellQuote } from '../../report/index.ts';
 import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { FindingReproducer } from './finding-repeats.ts';
-import { hasTested } from './has-tested.ts';
 import { isStoreCrash, evaluateSelfTests } from './self-test-results.ts';
 import type { NightlyContext, NightlyFinding } from './result.ts';
 import { CANNOT_WRITE, type Job, type RunJob } from './run-job.ts';
-import { prunePassedRun } from './prune-passed.ts';
 import { nextSeeds, simulationArgs } from './simulated-runs.ts';
 import { estimateRunS } from './suite.ts';
+import { runPaths } from '../../results/paths.ts';
+import { writeAtomically } from '../../results/atomic-file.ts';
 
 /** The maximum share of the budget for reproducing findings. */
 const REPEATS_SHARE = 0.6;
@@ -58,7 +59,6 @@ export class NightlyScheduler {
   readonly #repeats: FindingReproducer;
   /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
   readonly #abandoned = new Set<string>();
-  /** The reason for stopping early. */
   #ended: string | undefined;
 
   constructor(options: SchedulerOptions) {
@@ -305,4 +305,14 @@ function searchJob(cell: Combination, seed: string, why: string): Job {
   const args =
     cell.simulated === undefined ? optionsToArgs(cell.options) : simulationArgs(cell, seed);
   return { cell, seed, purpose: 'search', args, why };
+}
+
+/** Deletes the large files of a passed run, keeping its statistics, verdict and outcome. */
+export async function prunePassedRun(directory: string): Promise<void> {
+  const { history, cluster, opsCsv, staleCsv, report, logsDir, archiveDir } = runPaths(directory);
+  // Run listings read the outcome from the last line of the cluster log.
+  const outcome = (await readFile(cluster, 'utf8')).trimEnd().split('\n').at(-1) ?? '';
+  await writeAtomically(cluster, `${outcome}\n`);
+  const large = [history, opsCsv, staleCsv, report, logsDir, archiveDir];
+  await Promise.all(large.map((file) => rm(file, { recursive: true, force: true })));
 }

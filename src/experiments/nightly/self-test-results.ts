@@ -3,13 +3,11 @@ import {
   isSignificantlyFewer,
   explainLowDetection,
 } from './detection-rate.ts';
-import type { LoggedRun } from './log.ts';
+import { hasTested, type LoggedRun } from './log.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { hasTested } from './has-tested.ts';
 
 export interface SelfTestResults {
-  /** The numbers of planted and detected bugs. */
   readonly controls: DetectionCounts;
   /** The part of `controls` that was planted in the client. Results of earlier versions lack it. */
   readonly clientControls?: DetectionCounts;

@@ -23,7 +23,6 @@ export function simulationArgs({ options }: Combination, seeds: string): readonl
   return [...optionsToArgs(options), '--seeds', range, '--no-corpus'];
 }
 
-/** Returns the log fields that are specific to simulated runs. */
 export function simulationLogFields(
   {
     cell,

@@ -14,7 +14,6 @@ export interface CountedRun {
   readonly subject: string;
   /** The exit code; null if the process was killed. */
   readonly exit: number | null;
-  /** Why the run did not pass. */
   readonly why?: string | null | undefined;
   readonly directory?: string | null | undefined;
   /** Runs with the same task are attempts at the same work. Absent if the run is never retried. */
@@ -24,7 +23,6 @@ export interface CountedRun {
   readonly excused?: readonly ExcusedAnomaly[] | undefined;
 }
 
-/** One cause of an exit code other than 0. */
 export interface FailureReason {
   readonly exit: ExitCode;
   /** The variant or combination concerned; null if the reason concerns the whole set. */

@@ -2,26 +2,17 @@ import { ENDPOINTS_CAPABILITIES } from '../../clusters/endpoints/endpoints-clust
 import type { Capability } from '../../contracts/cluster.ts';
 
 export interface ClusterKind {
-  /** The description that `gong nemeses` prints. */
   readonly about: string;
-  /** The kinds of fault injection that the cluster supports. */
   readonly capabilities: ReadonlySet<Capability>;
 }
+
+const NODE_CAPABILITIES = ['processes', 'links', 'hooks', 'membership', 'leadership'] as const;
 
 export const LOCAL: ClusterKind = {
   about:
     'local processes with proxied links (--cluster local); membership, leadership and damage ' +
     'faults need support from the target',
-  capabilities: new Set<Capability>([
-    'processes',
-    'links',
-    'hooks',
-    'membership',
-    'leadership',
-    'damage',
-    'bandwidth',
-    'restarts',
-  ]),
+  capabilities: new Set<Capability>([...NODE_CAPABILITIES, 'damage', 'bandwidth', 'restarts']),
 };
 
 export const DOCKER: ClusterKind = {
@@ -29,11 +20,7 @@ export const DOCKER: ClusterKind = {
     'Docker containers (--cluster docker); membership, leadership and damage faults need ' +
     'support from the target; clock faults need nodes that read the time through libc',
   capabilities: new Set<Capability>([
-    'processes',
-    'links',
-    'hooks',
-    'membership',
-    'leadership',
+    ...NODE_CAPABILITIES,
     'loss',
     'bandwidth',
     'restarts',

@@ -1,6 +1,5 @@
 import type { RunFlags } from './options.ts';
 
-/** The default options of `gong run`. */
 export const DEFAULT_RUN_FLAGS: RunFlags = {
   target: 'raft',
   cluster: 'local',

@@ -17,7 +17,6 @@ import { DocumentError, parseDocument } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 
-/** The parsed file of known violations that `--expect` names. */
 export interface ExpectationFile {
   readonly file: string;
   readonly entries: readonly Expectation[];

@@ -25,7 +25,12 @@ import {
   requireOneOf,
   parseSizeFlag,
 } from './flag-values.ts';
-import { isWorkloadSetting, parseLoadFlags, parseOperationTimeout } from './load-flags.ts';
+import {
+  isWorkloadSetting,
+  type LoadFlags,
+  parseLoadFlags,
+  parseOperationTimeout,
+} from './load-flags.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
   compatibleNemeses,
@@ -41,16 +46,12 @@ import { plantedStoreConflictError } from '../../targets/planted/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
 /** The options of `gong run`, as parsed from the command line but not yet validated. */
-export interface RunFlags extends SystemFlags, VersionFlags {
+export interface RunFlags extends SystemFlags, VersionFlags, LoadFlags {
   readonly nemesis: string;
   /** If undefined, a default workload that the target supports is used. */
   readonly workload?: string;
   readonly duration: string;
-  readonly concurrency: string;
-  readonly rate?: string;
   readonly operationTimeout: string;
-  readonly keyOps: string;
-  readonly values?: string;
   readonly nemesisInterval: string;
   readonly schedule?: string;
   readonly spares?: string;
@@ -58,11 +59,9 @@ export interface RunFlags extends SystemFlags, VersionFlags {
   readonly threshold: readonly string[];
   readonly seed?: string;
   readonly budget: string;
-  /** The path of a file of known violations. */
   readonly expect?: string;
   readonly stopOnViolation?: boolean;
   readonly maxDisk?: string;
-  /** If false, `report.html` is not written. */
   readonly html?: boolean;
   readonly dryRun?: boolean;
   readonly resultsDir: string;
@@ -74,7 +73,6 @@ export interface RunFlags extends SystemFlags, VersionFlags {
 
 /** The validated configuration of a run, including its fault plan. */
 export interface RunConfig extends SystemUnderTest {
-  /** The name of the model that the checker uses. */
   readonly model: string;
   readonly durationNs: number;
   readonly load: Load;
@@ -200,7 +198,6 @@ function startupLimits({ isInContainers, endpoints, target }: SystemUnderTest): 
   return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
 }
 
-/** Builds the fault plan from `--schedule` or `--nemesis`. */
 function readPlan(
   flags: RunFlags,
   run: SystemUnderTest & {
@@ -214,17 +211,9 @@ function readPlan(
   const compatible = compatibleNemeses(target, nemeses, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
   const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
+  const common = { nemeses: compatible, capabilities, spares, seed, durationNs };
   if (schedule === undefined) {
-    const drawn = planFaults({
-      specs: nemesis,
-      nemeses: compatible,
-      capabilities,
-      nodes: run.nodes,
-      spares,
-      seed,
-      durationNs,
-      intervalNs,
-    });
+    const drawn = planFaults({ ...common, specs: nemesis, nodes: run.nodes, intervalNs });
     return assignNodes(spreadVersionSteps(drawn, run), nodes);
   }
   if (nemesis !== 'none') {
@@ -235,16 +224,7 @@ function readPlan(
       fix: 'pass only one of the two options',
     });
   }
-  const scheduled = readSchedule({
-    path: schedule,
-    nemeses: compatible,
-    capabilities,
-    nodes,
-    spares,
-    seed,
-    durationNs,
-  });
-  return assignNodes(scheduled, nodes);
+  return assignNodes(readSchedule({ ...common, path: schedule, nodes }), nodes);
 }
 
 const SPARES_DEFAULT = 2;

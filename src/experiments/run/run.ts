@@ -154,14 +154,9 @@ async function assessRun(
 /** Creates the run directory and its manifest. Throws first if the program is not installed. */
 export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
   const { flags, startedAt, suite } = run;
-  const { seed } = config;
+  const location = { resultsDir: flags.resultsDir, suite, seed: config.seed, startedAt };
   const manifest = await buildManifest(config, run);
-  const paths = await createDiscardableRunDir({
-    resultsDir: flags.resultsDir,
-    suite,
-    seed,
-    startedAt,
-  });
+  const paths = await createDiscardableRunDir(location);
   await writeManifest(paths.manifest, manifest);
   if (config.defect !== undefined) markLogs(paths, config.defect.name, config.scripts);
   return paths;
@@ -185,7 +180,6 @@ export interface RunExecution {
   readonly exits: readonly NodeExit[];
   /** The errors of the run, in order. The verdict on the recorded history still counts. */
   readonly errors: readonly unknown[];
-  /** Additional lines for `run.log`. */
   readonly notes: readonly string[];
 }
 
@@ -361,17 +355,14 @@ async function reportRun(
   context: RunContext & AssessedRun & { readonly flags: RunFlags },
 ): Promise<ExitCode> {
   const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
-  const { result, verdict, program, exits, errors, notes } = outcome;
+  const { result, verdict, program, errors, notes } = outcome;
   const promise = describePromise(config);
   const known = decideRunExit(outcome, { signals, expectations });
   const isInterrupted = signals.exit !== undefined;
   const facts = collectRunFacts({
+    ...outcome,
     exit: known,
     isInterrupted,
-    result,
-    verdict,
-    exits,
-    errors,
     expectations,
     anomalies,
   });

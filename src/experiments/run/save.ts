@@ -31,7 +31,7 @@ export function collectRunFacts(ended: {
   readonly verdict: JudgeVerdict | undefined;
   readonly exits: readonly NodeExit[];
   readonly errors: readonly unknown[];
-  readonly expectations: AppliedExpectations | undefined;
+  readonly expectations?: AppliedExpectations | undefined;
   readonly anomalies?: readonly FoundAnomaly[] | undefined;
 }): RunFacts {
   const { exit, isInterrupted, result, verdict, exits, errors, expectations, anomalies } = ended;
@@ -71,7 +71,6 @@ export async function saveReports(options: {
   readonly isJson: boolean;
   /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
   readonly isDiskBounded: boolean;
-  /** Whether to write `report.html`. */
   readonly html: boolean;
   /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
   readonly isOneOfSeveral?: boolean;
@@ -105,15 +104,11 @@ export async function saveReports(options: {
     if (process.env['GITHUB_ACTIONS'] === 'true') stream.write(githubAnnotations(facts).join(''));
     await attempt(() => appendToJobSummary(paths.summaryMarkdown));
   }
-  const isDiskErrorReported = (facts.outcome?.errors ?? []).some(
-    ({ code }) => code === 'GONG-E041',
-  );
-  return errors.filter(
-    (error) => !(isDiskErrorReported && error instanceof UserError && isDiskError(error)),
-  );
+  if (!facts.outcome?.errors.some(isDiskError)) return errors;
+  return errors.filter((error) => !(error instanceof UserError && isDiskError(error)));
 }
 
-function isDiskError({ code }: UserError): boolean {
+function isDiskError({ code }: { readonly code: string }): boolean {
   return code === 'GONG-E041';
 }
 

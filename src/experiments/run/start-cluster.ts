@@ -128,12 +128,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
 
 /** Returns the cluster capabilities that the planned faults require. */
 function requiredCapabilities({ plan }: RunConfig): ReadonlySet<Capability> {
-  return new Set(
-    plan.flatMap(({ kind }) => {
-      const nemesis = nemeses.get(kind);
-      return nemesis === undefined ? [] : [nemesis.requires];
-    }),
-  );
+  return new Set(plan.flatMap(({ kind }) => nemeses.get(kind)?.requires ?? []));
 }
 
 /** Returns the error for `--endpoints` nodes that stopped responding and did not recover. */

@@ -49,7 +49,6 @@ export interface SystemFlags {
 
 type PlantedBug = Defect | ClientBug | PlantedStore;
 
-/** The validated system under test. */
 export interface SystemUnderTest extends WorkloadChoice {
   readonly target: Target;
   readonly isTargetFile: boolean;
@@ -305,12 +304,10 @@ export function selectModel(workload: Workload, { consistency }: ConsistencyProm
 }
 
 /** Describes the anomalies that the target documents for this run, if there are any. */
-export function describePromise({
-  promise,
-  readMode,
-  workload,
-}: Pick<SystemUnderTest, 'promise' | 'readMode'> & { readonly workload: Workload }):
-  string | undefined {
+export function describePromise(
+  system: Pick<SystemUnderTest, 'promise' | 'readMode' | 'workload'>,
+): string | undefined {
+  const { promise, readMode, workload } = system;
   const { weaknesses } = documentedAnomalies(promise, workload);
   const isMeasured = selectModel(workload, promise) !== workload.model;
   const descriptions = weaknesses.map((weakness) => {

@@ -47,7 +47,6 @@ export async function recordPath(manifest: string, path: string): Promise<void> 
 }
 
 interface VersionSource extends Pick<RunConfig, 'target' | 'versions'> {
-  /** The path of the run's manifest. */
   readonly manifest: string;
   readonly cluster: Cluster;
 }

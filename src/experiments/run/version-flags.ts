@@ -6,7 +6,6 @@ import { requireOneOf } from './flag-values.ts';
 import type { SystemUnderTest } from './system.ts';
 
 export interface VersionFlags {
-  /** The version that all nodes start with. */
   readonly from?: string;
   /** The version that `rolling:upgrade` or `rolling:downgrade` moves the nodes to. */
   readonly to?: string;

@@ -19,9 +19,7 @@ const STAGE_LABELS: Readonly<Record<RunStage, string>> = {
   report: 'writing the results',
 };
 
-/** Shows the progress of a run to the user. */
 export interface RunView {
-  /** Prints a permanent message. */
   print(text: string): void;
   progress(progress: RunProgress): void;
   stage(stage: RunStage): void;

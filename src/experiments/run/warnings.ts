@@ -27,59 +27,30 @@ type WarningInput = Pick<
 
 /** Returns warnings about options that are valid but probably unintended. */
 export function listRunWarnings(config: WarningInput): readonly string[] {
+  const { durationNs, limits, load, maxDiskBytes = Infinity, nodes, plan, spares } = config;
+  const { concurrency, ratePerSecond = Infinity } = load;
+  const due = (ratePerSecond * durationNs) / SECOND;
+  const hasMixedFaults = plan.some(isVersionStep) && !plan.every(isVersionStep);
   return [
-    ...(config.workloadNote === undefined ? [] : [config.workloadNote]),
-    ...(config.target.settingWarnings?.(config.settings, config.nodes) ?? []),
-    ...warnAboutClients(config),
-    ...warnAboutTiming(config),
-    ...warnAboutVersions(config),
-    ...(config.maxDiskBytes !== undefined && config.maxDiskBytes < RUN_BYTES_MIN
-      ? [
-          `even a short run writes ${RUN_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
-        ]
-      : []),
-  ];
-}
-
-function warnAboutClients({ load, nodes, plan, spares }: WarningInput): readonly string[] {
-  const { concurrency } = load;
-  const all = nodes + spares;
-  return [
-    ...(concurrency === 1
-      ? ['with one client, operations never overlap, so only sequential behavior is tested']
-      : []),
-    ...(plan.length > 0 && concurrency < all
-      ? [
-          `${concurrency} clients for ${all} nodes: a fault on a node without a client has no ` +
-            'observable effect, which makes the run inconclusive',
-        ]
-      : []),
-  ];
-}
-
-function warnAboutVersions({ plan, nodes }: WarningInput): readonly string[] {
-  const hasBoth = plan.some(isVersionStep) && !plan.every(isVersionStep);
-  return hasBoth && nodes > 1 && !hasFaultDuringMixedVersions(plan)
-    ? ['no other fault occurs while versions are mixed; increase --duration to make room for one']
-    : [];
-}
-
-function warnAboutTiming({ durationNs, limits, load }: WarningInput): readonly string[] {
-  const due = ((load.ratePerSecond ?? Infinity) * durationNs) / SECOND;
-  const { operationNs = Infinity } = limits;
-  return [
-    ...(durationNs < DURATION_NS_MIN
-      ? [`a duration of ${formatDuration(durationNs)} is too short for a meaningful test`]
-      : []),
-    ...(due < OPERATIONS_MIN
-      ? [
-          `--rate yields only ${Math.floor(due)} operations in the whole run, too few for a meaningful test`,
-        ]
-      : []),
-    ...(operationNs < OPERATION_TIMEOUT_NS_MIN
-      ? [
-          '--operation-timeout is shorter than almost any response time, so most outcomes will be unknown',
-        ]
-      : []),
-  ];
+    config.workloadNote,
+    ...(config.target.settingWarnings?.(config.settings, nodes) ?? []),
+    concurrency === 1 &&
+      'with one client, operations never overlap, so only sequential behavior is tested',
+    plan.length > 0 &&
+      concurrency < nodes + spares &&
+      `${concurrency} clients for ${nodes + spares} nodes: a fault on a node without a client has no ` +
+        'observable effect, which makes the run inconclusive',
+    durationNs < DURATION_NS_MIN &&
+      `a duration of ${formatDuration(durationNs)} is too short for a meaningful test`,
+    due < OPERATIONS_MIN &&
+      `--rate yields only ${Math.floor(due)} operations in the whole run, too few for a meaningful test`,
+    (limits.operationNs ?? Infinity) < OPERATION_TIMEOUT_NS_MIN &&
+      '--operation-timeout is shorter than almost any response time, so most outcomes will be unknown',
+    hasMixedFaults &&
+      nodes > 1 &&
+      !hasFaultDuringMixedVersions(plan) &&
+      'no other fault occurs while versions are mixed; increase --duration to make room for one',
+    maxDiskBytes < RUN_BYTES_MIN &&
+      `even a short run writes ${RUN_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
+  ].filter((warning) => typeof warning === 'string');
 }

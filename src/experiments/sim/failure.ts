@@ -24,7 +24,6 @@ import { Trace } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
 import { reproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
 
-/** A simulated run that violated an invariant. */
 export interface SimFailure {
   readonly scenario: Scenario;
   readonly violation: Violation;

@@ -4,11 +4,8 @@ import type { Constraints, SearchProgress, Scenario } from '../../sim/search/ind
 import type { TraceLevel } from '../../sim/trace/trace.ts';
 
 export type SimTask =
-  /** Runs one seed or schedule. */
   | { readonly type: 'one'; readonly source: SingleRun }
-  /** Runs a range of seeds until one fails. */
   | { readonly type: 'many'; readonly seeds: SeedRange }
-  /** Searches for every planted bug. */
   | { readonly type: 'defects' };
 
 export type SingleRun =
@@ -47,7 +44,6 @@ export interface SearchExtent {
   readonly share: number;
   /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
   readonly seeds?: number | undefined;
-  /** The planted bug being searched for, if any. */
   readonly defect?: string;
 }
 
@@ -73,7 +69,6 @@ export function* seedsOf({ from, to }: SeedRange): Generator<string> {
   for (let seed = from; seed <= to; seed++) yield String(seed);
 }
 
-/** Returns the command line that reproduces a run. */
 export function reproduceCommand(
   source: RunSource,
   { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,

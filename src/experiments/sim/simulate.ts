@@ -45,7 +45,6 @@ function exitCodeFor(violation: Violation | undefined): ExitCode {
   return violation.invariant.startsWith('liveness') ? EXIT.thresholdBroken : EXIT.violation;
 }
 
-/** Runs one seed or schedule in this thread. */
 async function runSingle(context: SimContext, source: SingleRun): Promise<ExitCode> {
   const { plan, output, signal } = context;
   const isSeed = source.type === 'seed';

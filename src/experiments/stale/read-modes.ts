@@ -37,7 +37,6 @@ export interface ReadModeResult {
   readonly corrupt: number;
   readonly staleP99Ns: number | null;
   readonly staleMaxNs: number | null;
-  /** The latency of successful reads. */
   readonly readP50Ns: number | null;
   readonly readP99Ns: number | null;
   /** The share of reads that succeeded, from 0 to 1. */

@@ -8,7 +8,6 @@ export interface Dimension {
   readonly choices: readonly Variant[];
 }
 
-/** One planned run of a sweep. */
 export interface SweepRun {
   /** Runs are numbered from 1 across all shards. */
   readonly number: number;
@@ -59,6 +58,7 @@ export function listCombinations(
   );
 }
 
+/** One part of a sweep or suite. The index starts at 1. */
 export interface Shard {
   readonly index: number;
   readonly count: number;

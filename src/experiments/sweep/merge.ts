@@ -1,15 +1,17 @@
 import { existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { countSweepRuns } from './matrix.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { isRetried, type FailureReason } from '../outcome/outcome.ts';
 import { readDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
 import { changedInputs } from './inputs.ts';
-import { countAllRuns, publishSweep } from './results.ts';
+import { publishSweep } from './results.ts';
 import { readResults } from './resume.ts';
 
 type RunsByNumber = Map<number, MeasuredRun>;
+type StoredShard = { readonly root: string; readonly definition: SweepDefinition };
 
 export interface MergeFlags {
   readonly resultsDir: string;
@@ -35,10 +37,7 @@ export async function runMergeCommand(
   const [first] = shards;
   if (first === undefined) throw new Error('the parser requires at least one directory');
   const definitions = shards.map(({ definition }) => definition);
-  requireSameSweep(
-    definitions,
-    shards.map(({ root }) => root),
-  );
+  requireSameSweep(first, shards);
   requireComparableShards(definitions, flags.force === true);
   const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
   const inputs = isVerified ? first.definition.inputs : undefined;
@@ -52,7 +51,7 @@ export async function runMergeCommand(
   if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
   await folder.initialize(definition);
   for (const [number, run] of done) await folder.save(number, run);
-  const cells = countAllRuns(definition);
+  const cells = countSweepRuns(definition);
   return publishSweep(root, definition, {
     done,
     reused: [...done.values()],
@@ -101,7 +100,7 @@ async function handleEarlierResults(
   const isContinued =
     before !== undefined &&
     findShardMismatch([before, definition]) === undefined &&
-    earlier.size < countAllRuns(definition) &&
+    earlier.size < countSweepRuns(definition) &&
     numbers.every((number) => !done.has(number) || isSameRun(number));
   if (isContinued) mergeRuns(done, earlier);
   else if (!numbers.every(isSameRun)) {
@@ -114,12 +113,12 @@ function missingRunsReason(missing: number, cells: number): FailureReason {
   return { exit: EXIT.infrastructure, subject: null, text };
 }
 
-function requireSameSweep(definitions: readonly SweepDefinition[], roots: readonly string[]): void {
-  const other = definitions.findIndex(({ id }) => id !== definitions[0]?.id);
-  if (other < 0) return;
+function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): void {
+  const other = shards.find(({ definition }) => definition.id !== first.definition.id);
+  if (other === undefined) return;
   throw usageError({
     code: 'GONG-E365',
-    what: `${roots[0] ?? ''} and ${roots[other] ?? ''} belong to different sweeps`,
+    what: `${first.root} and ${other.root} belong to different sweeps`,
     why: 'their settings, repetitions or seeds differ',
     fix: 'merge only shards whose command lines differ in nothing but --shard',
   });

@@ -32,7 +32,6 @@ const RUN_OVERHEAD_NS = 6 * SECOND;
 
 /** The plan of a sweep. The same command line always yields the same plan. */
 export interface SweepPlan extends SweepMatrix {
-  /** The arguments of `gong run` that all runs share. */
   readonly sharedArgs: readonly string[];
   /** The run options of each combination, by its index. */
   readonly templates: readonly RunTemplate[];
@@ -41,7 +40,6 @@ export interface SweepPlan extends SweepMatrix {
   /** The runs of this shard, in execution order. */
   readonly runs: readonly SweepRun[];
   readonly metrics: readonly ComparedMetric[];
-  /** The estimated duration of one run. */
   readonly runNs: number;
   readonly inputs: InputDigests;
 }
@@ -65,11 +63,10 @@ export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<Swe
     templates.push(await createRunTemplate(request, args));
   }
   const configs = templates.map(({ config }) => config);
-  const planned = templates.map(({ config, args }) => ({ config, args: args }));
   const runNs =
     configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + RUN_OVERHEAD_NS;
   // A dry run needs no installed program.
-  const inputs = await digestInputs(planned).catch((error: unknown) => {
+  const inputs = await digestInputs(templates).catch((error: unknown) => {
     if (flags.dryRun === true) return {};
     throw error;
   });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { type MeasuredRun, listPrograms } from '../compare/comparison-report.ts';
-import { listCombinations, countSweepRuns, type Dimension } from './matrix.ts';
+import { listPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
+import { listCombinations, type Dimension } from './matrix.ts';
 import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
 import { describeCombination, reportSweep } from './sweep-report.ts';
 import { shellQuote } from '../../report/index.ts';
@@ -8,14 +8,20 @@ import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publish } from '../outcome/publish.ts';
-import { decideOutcome, type FailureReason } from '../outcome/outcome.ts';
+import { decideOutcome, type FailureReason, type SetOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './folder.ts';
-import { sweepPage } from './page.ts';
-import { formatSweepMarkdown, type SweepResult, formatSweepText } from './text.ts';
+import {
+  describeSweepDetails,
+  formatSweepMarkdown,
+  formatSweepText,
+  type SweepResult,
+} from './text.ts';
 import { stringify } from 'csv-stringify/sync';
 import { textCell } from '../../report/csv-cells.ts';
 import { runCsvFields, runColumns } from '../compare/runs-csv.ts';
+import { renderDotPlot } from '../compare/dots.ts';
+import { renderPlotPage } from '../compare/page.ts';
 
 type RunsByNumber = ReadonlyMap<number, MeasuredRun>;
 
@@ -34,10 +40,6 @@ export function summarizeSweep(
   const planned = listCombinations(dimensions).map(describeCombination);
   const combinations = reportSweep(planned, runs, metrics);
   return { metrics, combinations, cells, done: done.size, repeat, programs: listPrograms(runs) };
-}
-
-export function countAllRuns({ dimensions, repeat }: SweepDefinition): number {
-  return countSweepRuns({ dimensions, repeat });
 }
 
 /**
@@ -95,19 +97,14 @@ export async function publishSweep(
   const text = isJson
     ? `${JSON.stringify(document)}\n`
     : formatForTerminal(formatSweepText(result, outcome), process.stdout);
+  const save = (name: string, content: string) => writeAtomically(join(root, name), content);
   return publish(outcome, [
     async () => {
       await writeJson(join(root, 'result.json'), document);
-      await writeAtomically(
-        join(root, 'runs.csv'),
-        formatSweepCsv(definition.dimensions, metrics, done),
-      );
-      await writeAtomically(join(root, 'sweep.md'), formatSweepMarkdown(result, outcome, command));
-      await writeAtomically(
-        join(root, 'sweep.html'),
-        sweepPage(result, outcome, [...done.values()]),
-      );
-      await writeAtomically(join(root, 'junit.xml'), junit);
+      await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
+      await save('sweep.md', formatSweepMarkdown(result, outcome, command));
+      await save('sweep.html', sweepPage(result, outcome, [...done.values()]));
+      await save('junit.xml', junit);
       await appendToJobSummary(join(root, 'sweep.md'));
     },
     () => {
@@ -157,4 +154,22 @@ function formatSweepCsv(
     ...runCsvFields(run, metrics),
   ]);
   return stringify([header, ...rows]);
+}
+
+/** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
+function sweepPage(result: SweepResult, outcome: SetOutcome, runs: readonly MeasuredRun[]): string {
+  const { metrics, combinations } = result;
+  const parts = metrics.map((metric) => {
+    const rows = combinations.map(({ name, isBest }, variant) => ({
+      name: isBest ? `* ${name}` : name,
+      runs: runs.flatMap((run) => {
+        const value = run.variant === variant ? run.values[metric.name] : null;
+        const about = `repetition ${run.pair}`;
+        return value === null || value === undefined ? [] : [{ about, value }];
+      }),
+    }));
+    return renderDotPlot(metric, rows);
+  });
+  const title = `${combinations.length} combinations of settings`;
+  return renderPlotPage(title, outcome, describeSweepDetails(result), parts);
 }

@@ -12,7 +12,6 @@ import type { SweepPlan } from './plan.ts';
 
 const NAMES_MAX = 5;
 
-/** The stored runs that a sweep continues with. */
 export interface Resumption {
   readonly done: Map<number, MeasuredRun>;
   /** Why the stored runs cannot be reused; undefined if they can, or if there are none. */
@@ -63,10 +62,8 @@ export async function readResults(
 ): Promise<ReadonlyMap<number, MeasuredRun>> {
   const results = new Map(await folder.read());
   const metrics = defaultMetrics(definition.hasFaults);
-  for (const { number, combination: variant, repetition: pair } of planSweepRuns(
-    definition,
-    definition.seed,
-  )) {
+  const planned = planSweepRuns(definition, definition.seed);
+  for (const { number, combination: variant, repetition: pair } of planned) {
     const run = results.get(number);
     if (run !== undefined && !isRetried(run.exit)) continue;
     for (const directory of await findRunDirectories(folder.runFolder(number))) {

@@ -5,8 +5,7 @@ import {
   median,
   runsOfVariant,
 } from '../compare/comparison-report.ts';
-import { type Correctness, countViolations } from '../compare/correctness.ts';
-import { findDisqualification } from '../compare/disqualify.ts';
+import { type Correctness, countViolations, findDisqualification } from '../compare/correctness.ts';
 import { sumOperations } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
@@ -71,15 +70,8 @@ export function reportSweep(
       isBest: false,
     };
   });
-  const loads = new Set(all.map(({ load }) => load));
-  const best = new Set(
-    [...loads].flatMap((load) =>
-      findParetoOptimal(
-        all.filter((one) => one.load === load),
-        metrics,
-      ),
-    ),
-  );
+  const byLoad = Map.groupBy(all, ({ load }) => load);
+  const best = new Set(byLoad.values().flatMap((alike) => findParetoOptimal(alike, metrics)));
   return all.map((one) => ({ ...one, isBest: best.has(one) }));
 }
 

@@ -8,7 +8,6 @@ import { formatTable } from '../../report/text/table.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
-/** The results of a sweep so far. */
 export interface SweepResult {
   readonly metrics: readonly ComparedMetric[];
   readonly combinations: readonly CombinationReport[];
@@ -21,9 +20,8 @@ export interface SweepResult {
 }
 
 export function formatSweepText(result: SweepResult, outcome: SetOutcome): string {
-  return [...formatSweepTable(result), ...describeSweepDetails(result), outcomeText(outcome)].join(
-    '\n',
-  );
+  const lines = [...formatSweepTable(result), ...describeSweepDetails(result)];
+  return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
 
 export function formatSweepTable(result: SweepResult): readonly string[] {

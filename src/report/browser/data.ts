@@ -7,7 +7,6 @@ export interface PageData {
   /** The verdict headline, such as `NOT LINEARIZABLE`. */
   readonly headline: string;
   readonly tone: Tone;
-  /** The verdict in one sentence. */
   readonly explanation: string;
   /** For a run in progress: the link that turns automatic reloading on or off. */
   readonly following?: { readonly text: string; readonly href: string };
@@ -102,7 +101,6 @@ export interface PageFault {
   readonly victims: readonly string[];
   readonly startNs: number;
   readonly healNs: number;
-  /** The observed effects of the fault. */
   readonly evidence: string;
   /** The CSS colours for the light and dark themes. */
   readonly light: string;

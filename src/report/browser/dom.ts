@@ -10,7 +10,6 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return populate(document.createElement(tag), attributes, children);
 }
 
-/** Creates an SVG element. */
 export function s<K extends keyof SVGElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},

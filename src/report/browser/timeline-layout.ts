@@ -179,7 +179,6 @@ interface EventLayoutOptions {
   readonly closings: ReadonlyMap<PageOperation, number>;
 }
 
-/** Returns the x coordinate of each event, by history position. */
 function layoutEvents(
   { operations, order }: Violation,
   { highlighter, step, closings }: EventLayoutOptions,

@@ -14,11 +14,9 @@ import type {
   CounterexampleOperation,
 } from '../../results/verdict.ts';
 
-/** The maximum number of operations in a table or timeline. */
 const ROWS_MAX = 24;
 const LAST_PLACED_MAX = 5;
 
-/** A failed key and the history files that were written for it. */
 export interface ExplainedFailure {
   readonly failure: ReportedFailure;
   /** The description and name of each file, which `gong check` can read. */
@@ -125,19 +123,13 @@ function section(
   }
   lines.push('', ...describeFailurePoint(failure));
   for (const fault of failure.duringFaults) {
-    lines.push(
-      '',
-      `Active fault: ${escapeMarkdown(describeActiveFault(fault, failure.instantForm))}.`,
-    );
+    const described = describeActiveFault(fault, failure.instantForm);
+    lines.push('', `Active fault: ${escapeMarkdown(described)}.`);
   }
-  if (histories.length > 0) {
-    lines.push('', 'To check it again:', '');
-    lines.push(
-      ...codeBlock(
-        histories.map(({ file, what }) => `gong check --model ${model} ${file}   # ${what}`),
-      ),
-    );
-  }
+  const commands = histories.map(
+    ({ file, what }) => `gong check --model ${model} ${file}   # ${what}`,
+  );
+  if (commands.length > 0) lines.push('', 'To check it again:', '', ...codeBlock(commands));
   return lines;
 }
 
@@ -224,11 +216,8 @@ function nodeOf({ node, servedBy }: ReportedOperation): string {
 }
 
 /** Describes the point at which the history stops being linearizable. */
-function describeFailurePoint({
-  couldNotPlace,
-  stuck,
-  instantForm,
-}: ReportedFailure): readonly string[] {
+function describeFailurePoint(failure: ReportedFailure): readonly string[] {
+  const { couldNotPlace, stuck, instantForm } = failure;
   const where = stuck.isExact
     ? 'The history is linearizable up to this operation, which cannot be linearized:'
     : 'The history is not linearizable at this operation. The budget ran out, so an earlier ' +
@@ -241,12 +230,8 @@ function describeFailurePoint({
   }
   const last = stuck.lastPlaced.slice(-LAST_PLACED_MAX);
   if (last.length > 0) {
-    lines.push(
-      '',
-      'That linearization ends with:',
-      '',
-      ...last.map((each) => `- ${escapeMarkdown(describeOperation(each, instantForm))}`),
-    );
+    const items = last.map((each) => `- ${escapeMarkdown(describeOperation(each, instantForm))}`);
+    lines.push('', 'That linearization ends with:', '', ...items);
   }
   return lines;
 }

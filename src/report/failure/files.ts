@@ -13,7 +13,14 @@ import { writeAtomically } from '../../results/atomic-file.ts';
 import { writeError } from '../../results/write-error.ts';
 import { MinimalHistory } from './minimal-history.ts';
 import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../results/verdict.ts';
-import { isolationMarkdown } from '../isolation/markdown.ts';
+import { isolationMarkdown } from '../isolation/documents.ts';
+
+export interface ExplainOptions {
+  readonly directory: string;
+  readonly stem: string;
+  readonly reading?: HistoryReadSettings | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
 
 /** The maximum number of keys that are explained and whose histories are written. */
 const KEYS_MAX = 5;
@@ -60,17 +67,7 @@ export async function writeFailure(
 export async function explainFile(
   history: string,
   verdict: JudgeVerdict,
-  {
-    directory,
-    stem,
-    reading,
-    signal,
-  }: {
-    readonly directory: string;
-    readonly stem: string;
-    readonly reading?: HistoryReadSettings | undefined;
-    readonly signal?: AbortSignal | undefined;
-  },
+  { directory, stem, reading, signal }: ExplainOptions,
 ): Promise<string> {
   await makeDirectory(directory);
   const file = path.join(directory, `${stem}.md`);
@@ -107,7 +104,6 @@ async function writeExplanation(
     readonly verdict: JudgeVerdict;
     readonly failures: readonly ReportedFailure[];
     readonly minimal: readonly MinimalHistory[];
-    /** The name of each key's history file. */
     readonly files: ReadonlyMap<string | null, string>;
   },
 ): Promise<void> {
@@ -126,14 +122,8 @@ async function writeExplanation(
     explained.push({ failure, histories });
   }
   const plantedBug = minimal[0]?.plantedBug;
-  for (const { name, text } of explainDocument({
-    verdict,
-    failures: explained,
-    plantedBug,
-    stem,
-  })) {
-    await writeAtomically(path.join(directory, name), text);
-  }
+  const documents = explainDocument({ verdict, failures: explained, plantedBug, stem });
+  for (const { name, text } of documents) await writeAtomically(path.join(directory, name), text);
 }
 
 /** Writes each key's history atomically and feeds the counterexamples; false if interrupted. */
@@ -178,7 +168,6 @@ async function* readEventChunks(
   }
 }
 
-/** Writes the history of one key with renumbered events. */
 class KeyHistoryWriter {
   readonly #path: string;
   readonly #writer: LineWriter;

@@ -24,7 +24,6 @@ export class MinimalHistory {
     this.#wanted = new Set(recorded.flatMap(({ id, returnIndex }) => [id, returnIndex ?? id]));
   }
 
-  /** The name of the planted bug, once its event was added. */
   get plantedBug(): string | undefined {
     return this.#mark === undefined ? undefined : findPlantedBug(this.#mark);
   }
@@ -33,13 +32,11 @@ export class MinimalHistory {
     return this.#originals.size === this.#wanted.size;
   }
 
-  /** Takes the next event of the full history. */
   add(event: HistoryEvent): void {
     if (findPlantedBug(event) !== undefined) this.#mark = event;
     if (this.#wanted.has(event.index)) this.#originals.set(event.index, event);
   }
 
-  /** The history as JSON Lines, renumbered. */
   get lines(): readonly string[] {
     const events = this.#parts.flatMap((part) => {
       const process = this.#processOf(part);

@@ -151,17 +151,9 @@ function axis(
 ): readonly XmlElement[] {
   return formatTimestamps(instants).map((instant, i) => {
     const x = xs[i] ?? 0;
-    const at = `${x + 4},${y + 12}`;
-    return text(
-      {
-        x: x + 4,
-        y: y + 12,
-        transform: `rotate(35 ${at})`,
-        fill: COLOURS.faint,
-        'font-size': 10,
-      },
-      instant,
-    );
+    const at = { x: x + 4, y: y + 12 };
+    const transform = `rotate(35 ${at.x},${at.y})`;
+    return text({ ...at, transform, fill: COLOURS.faint, 'font-size': 10 }, instant);
   });
 }
 

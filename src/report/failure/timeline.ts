@@ -3,7 +3,6 @@ import { formatTimestamp } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import type { ReportedOperation, CounterexampleOperation } from '../../results/verdict.ts';
 
-/** One operation of a timeline, positioned by event order. */
 export interface Bar {
   readonly operation: CounterexampleOperation;
   /** The operation's number in the table, from 1. */
@@ -12,7 +11,6 @@ export interface Bar {
   readonly begin: number;
   /** The position of the completion; undefined if the operation never completed. */
   readonly end: number | undefined;
-  /** True for the operation that cannot be linearized. */
   readonly isCulprit: boolean;
 }
 

@@ -2,7 +2,7 @@ import type { PageData } from '../browser/data.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import type { ReportFormat, ReportOptions } from '../format.ts';
 import type { RunRecord } from '../record.ts';
-import { pageDocument } from './document.ts';
+import { pageDocument } from './shell.ts';
 import { buildPageData } from './page-data.ts';
 
 export const reportPage: ReportFormat = {

@@ -23,7 +23,6 @@ export class OperationBuckets {
     kind: [] as number[],
     line: [] as number[],
   };
-  /** The operation counts by packed bucket index. */
   #cells = new Map<number, number>();
   #widthNs = FIRST_WIDTH_NS;
   #first: number | undefined;
@@ -124,16 +123,11 @@ function rowOf(latencyNs: number): number {
   return Math.min(ROWS_MAX - 1, row);
 }
 
-/** Packs the coordinates of a bucket into one number. */
 function packBucket(time: number, row: number, kind: number): number {
   return (time * ROWS_MAX + row) * KINDS_MAX + kind;
 }
 
-function unpackBucket(cell: number): {
-  readonly time: number;
-  readonly row: number;
-  readonly kind: number;
-} {
+function unpackBucket(cell: number): Readonly<Record<'time' | 'row' | 'kind', number>> {
   const position = Math.floor(cell / KINDS_MAX);
   return {
     time: Math.floor(position / ROWS_MAX),

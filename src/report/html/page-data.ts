@@ -14,7 +14,7 @@ import { buildFindings } from './findings.ts';
 import { readForPage } from './history-pass.ts';
 import { buildStaleReads } from './stale-reads.ts';
 import { displayText } from './texts.ts';
-import { isolationHtml } from '../isolation/html.ts';
+import { isolationHtml } from '../isolation/documents.ts';
 import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -152,10 +152,7 @@ function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly C
       const about =
         'with the same faults on the same nodes at the same times; DIR is this directory';
       commands.push({ about, command: formatRunCommand(same) });
-      commands.push({
-        about: 'without faults',
-        command: formatRunCommand(withoutFaults(manifest)),
-      });
+      commands.push({ about: 'without faults', command: formatRunCommand({ argv, seed }) });
     }
     if (manifest.plantedBug !== undefined) {
       const about = 'without the planted bug';
@@ -168,7 +165,6 @@ function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly C
   return commands.map(({ about, command }) => ({ about, command: displayText(command, 4_000) }));
 }
 
-/** Lists the files of the run directory that the page links to. */
 function listLinkedFiles({ verdict, historyBytes }: RunRecord): readonly string[] {
   return [
     ...(verdict?.valid === false ? ['failure/explain.md'] : []),

@@ -12,7 +12,7 @@ import type { RunRecord } from '../record.ts';
 import { measuredRun } from '../run-staleness.ts';
 import { formatStaleShare } from '../text/stale-reads.ts';
 import { pageBundle } from './bundle.ts';
-import { pageDocument } from './document.ts';
+import { pageDocument } from './shell.ts';
 import { buildPageData } from './page-data.ts';
 import { displayText } from './texts.ts';
 

@@ -46,7 +46,6 @@ export class ViolationContext {
     this.#lastNamed = Math.max(...this.#named.keys());
   }
 
-  /** Takes the next event of this key. */
   add(event: HistoryEvent): void {
     const { process, index, type } = event;
     if (type !== 'invoke') {

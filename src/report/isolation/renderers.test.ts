@@ -9,8 +9,7 @@ import {
   toJsonLines,
   parseTransactions,
 } from '../../../checker/transactions/testing/small-history.ts';
-import { isolationHtml } from './html.ts';
-import { isolationMarkdown } from './markdown.ts';
+import { isolationHtml, isolationMarkdown } from './documents.ts';
 import { cycleText } from './picture.ts';
 import { isolationText } from './text.ts';
 

@@ -1,7 +1,6 @@
 import { realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 
-/** A requested file or directory inside the results directory. */
 export interface FoundFile {
   readonly file: string;
   readonly isDirectory: boolean;

@@ -7,7 +7,6 @@ export interface RunFilter {
   readonly verdict: string;
   /** Search terms that must all occur in the run's name or settings. */
   readonly text: string;
-  /** The number of matching runs to skip. */
   readonly from: number;
 }
 

@@ -120,7 +120,6 @@ async function handleRequest(
   response.writeHead(308, { location: `${target}/` }).end();
 }
 
-/** Returns true if the Host header names this machine and port. */
 function isOwnHost({ headers, socket }: http.IncomingMessage): boolean {
   const names = [HOST, 'localhost'].map((name) => `${name}:${socket.localPort}`);
   return names.includes(headers.host ?? '');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeEarlyEnd } from './early-end.ts';
+import { describeEarlyEnd } from './run-details.ts';
 
 test('the early-end message gives the time and the flag that stopped the run', () => {
   const violation = { key: 'k1', sentence: 'a stale read', time: 2e9 };

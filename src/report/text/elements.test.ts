@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { SomeElements } from '../../../checker/index.ts';
-import { explainElements } from './elements.ts';
+import { explainElements } from './verdict.ts';
 
 const some = (count: number): SomeElements => ({
   count,

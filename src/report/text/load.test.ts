@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { LoadReport } from '../../analysis/statistics/load.ts';
-import { describeLoad } from './load.ts';
+import { describeLoad } from './result.ts';
 
 const OPEN: LoadReport = {
   askedPerSecond: 5_000,

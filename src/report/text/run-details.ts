@@ -1,9 +1,11 @@
 import type { Culprit } from '../../results/verdict.ts';
 import { describeExit, hasCrashed } from '../node-exit.ts';
 import type { RunFacts } from '../record.ts';
-import { describeEarlyEnd } from './early-end.ts';
 import { meaningOfExit } from './exit.ts';
 import { describeActiveFaults } from './faults.ts';
+import type { EarlyEnd } from '../../results/cluster-log.ts';
+import { assertNever } from '../../lib/assert.ts';
+import { formatTimestamp } from '../../lib/duration.ts';
 
 /** Formats the exit code of a run, such as `exit 1, violation`. */
 export function describeOutcome({ outcome }: RunFacts): string {
@@ -34,4 +36,23 @@ export function describeViolationSite({ operation, node, faults }: Culprit): rea
 /** Names a key. JUnit test cases have this name, so it must not change. */
 export function keyName(key: string | null): string {
   return key === null ? 'the object' : `key ${key}`;
+}
+
+export function describeEarlyEnd(end: EarlyEnd): string {
+  const at = formatTimestamp(end.atNs);
+  switch (end.type) {
+    case 'violation':
+      return `stopped at ${at}, at the first violation (--stop-on-violation)`;
+    case 'disk':
+      return (
+        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} ` +
+        'written, and the rest is reserved for the results (--max-disk)'
+      );
+    default:
+      return assertNever(end);
+  }
+}
+
+function formatSize(bytes: number): string {
+  return `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }

@@ -6,7 +6,6 @@ export type OutputStream = NodeJS.WritableStream & {
   readonly columns?: number;
 };
 
-/** The line patterns that are coloured, with their styles. */
 const LINE_STYLES: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
   [/^LINEARIZABLE( BUT FOR .*)?$/, ['bold', 'green']],
   [/^NOT LINEARIZABLE$/, ['bold', 'red']],

@@ -2,9 +2,7 @@ import { sanitizeLine, truncate } from '../markdown.ts';
 import { labelOf, buildTimeline, type Bar, type Timeline } from '../failure/timeline.ts';
 import type { ReportedFailure } from '../../results/verdict.ts';
 
-/** The minimum number of columns between two events. */
 const GAP = 3;
-/** The maximum timeline width in Markdown documents. */
 const WIDTH_MAX = 118;
 const LABEL_MAX = 28;
 const DRAWN_MAX = 12;

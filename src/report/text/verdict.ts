@@ -1,10 +1,16 @@
 import { plural } from '../../lib/text.ts';
-import type { InstantForm, Json, QueueElements, SetElements } from '../../../checker/index.ts';
+import type {
+  InstantForm,
+  Json,
+  Latencies,
+  QueueElements,
+  SetElements,
+  SomeElements,
+} from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { describeOperation } from '../../results/operation-text.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
-import { explainElements } from './elements.ts';
 import { describeActiveFault } from './faults.ts';
 import {
   type FaultWindow,
@@ -17,6 +23,8 @@ import {
 import { isolationText } from '../isolation/text.ts';
 import { formatTable } from './table.ts';
 
+const NAMED_MAX = 4;
+const ELEMENT_MAX = 30;
 /** The output fits one screen: the evidence for one key, and one line each for this many others. */
 const KEYS_MAX = 8;
 const EXPLANATION_MAX = 100;
@@ -31,7 +39,6 @@ export interface ExplainOptions {
   readonly draw?: DrawFailure;
   /** Notes on how the history was read, and hints about flags that would change the verdict. */
   readonly notes?: readonly string[];
-  /** The summary of the elements of a queue or set. */
   readonly elements?: QueueElements | SetElements | undefined;
 }
 
@@ -232,4 +239,56 @@ function explainUnknown(verdict: JudgeVerdict): readonly string[] {
 function formatState(state: Json): string {
   const text = state === null ? 'absent' : JSON.stringify(state);
   return text.length > 80 ? `${text.slice(0, 79)}…` : text;
+}
+
+/** Summarizes what happened to the elements of a queue or set. Empty kinds are omitted. */
+export function explainElements(elements: QueueElements | SetElements): readonly string[] {
+  const { attempted, acknowledged } = elements;
+  const totals = `elements: ${attempted} attempted, ${acknowledged} acknowledged`;
+  if (elements.type === 'queue') {
+    const { lost, left, duplicated, recovered, unexpected } = elements;
+    return [
+      line([
+        totals,
+        formatKind('lost', lost),
+        formatKind('duplicated', duplicated),
+        formatKind('unexpected', unexpected),
+        formatKind('recovered (enqueue outcome unknown)', recovered),
+        formatKind('not dequeued', left),
+      ]),
+    ];
+  }
+  const { stable, stale, lost, neverRead, unexpected, stableLatency, lostLatency } = elements;
+  const isLate = stableLatency !== null && stableLatency.maxNs > 0;
+  return [
+    line([
+      totals,
+      `${stable} stable`,
+      formatKind('lost', lost),
+      formatKind('unexpected', unexpected),
+      formatKind('stale', stale),
+      formatKind('never read', neverRead),
+    ]),
+    ...(isLate ? [`  time until stable in all reads: ${formatLatencies(stableLatency)}`] : []),
+    ...(lostLatency === null ? [] : [`  time until lost: ${formatLatencies(lostLatency)}`]),
+  ];
+}
+
+function line(parts: readonly string[]): string {
+  return `  ${parts.filter((part) => part !== '').join(' · ')}`;
+}
+
+function formatKind(what: string, { count, first }: SomeElements): string {
+  if (count === 0) return '';
+  const texts = first.slice(0, NAMED_MAX).map(({ key, element }) => {
+    const text = JSON.stringify(element);
+    const short = text.length > ELEMENT_MAX ? `${text.slice(0, ELEMENT_MAX - 1)}…` : text;
+    return key === null ? short : `${short} of ${key.slice(0, ELEMENT_MAX)}`;
+  });
+  return `${count} ${what}: ${texts.join(', ')}${count > texts.length ? ', …' : ''}`;
+}
+
+function formatLatencies({ medianNs, p99Ns, maxNs }: Latencies): string {
+  const [median, most, all] = [medianNs, p99Ns, maxNs].map((ns) => formatDuration(ns));
+  return `median ${median}, p99 ${most}, max ${all}`;
 }

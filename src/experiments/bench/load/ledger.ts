@@ -12,7 +12,6 @@ export const TIMEOUT_NS: number = 10 * SECOND;
 /** An error that takes this long hides a stall from the latencies of the successful operations. */
 export const SLOW_ERROR_NS: number = SECOND;
 
-/** The result of one load. */
 export interface LoadResult {
   /** The length of the measured interval. */
   readonly seconds: number;
@@ -20,7 +19,6 @@ export interface LoadResult {
   readonly completed: number;
   /** Every operation that was due or in flight at some time of the measured interval. */
   readonly counts: OperationCounts;
-  /** The latencies of `counts.succeeded`. */
   readonly latency: LatencyHistogram;
   /** The share of the clients' waiting time that went to errors of `SLOW_ERROR_NS` or longer. */
   readonly slowErrorTimeShare: number;

@@ -18,7 +18,6 @@ const WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
 export interface LoadRequest {
   readonly url: string;
-  /** The requests that each connection sends in a loop. */
   readonly requests: readonly (readonly HttpRequest[])[];
   readonly leadInMs: number;
   readonly measuredMs: number;

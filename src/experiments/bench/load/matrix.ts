@@ -6,7 +6,6 @@ import type { BenchOperation } from './operations.ts';
 
 export interface MatrixOptions extends MeasureOptions {
   readonly operations: readonly BenchOperation[];
-  /** The connection counts with which each operation is measured. */
   readonly connections: readonly number[];
   readonly ratePerSecond: number | undefined;
   /** If set, searches for the highest rate that meets this bound. */
@@ -47,9 +46,7 @@ async function findKnee(
 ): Promise<void> {
   const { signal, onFigures, onKnee } = options;
   const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_FIRST_RATE);
-  for (;;) {
-    const rate = search.next;
-    if (rate === undefined) break;
+  for (let rate = search.next; rate !== undefined; rate = search.next) {
     const figures = await measure({ ...combination, ratePerSecond: rate }, options);
     if (signal.aborted) return discard(figures, options);
     onFigures(figures);

@@ -12,7 +12,6 @@ import { ResourceMeter } from './meter.ts';
 import { type Dataset, type BenchOperation, createOperationSampler } from './operations.ts';
 import type { BenchCluster } from './store.ts';
 
-/** One entry of the benchmark matrix. */
 export interface BenchCombination {
   readonly operation: BenchOperation;
   readonly connections: number;
@@ -27,7 +26,6 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly data: Dataset;
   readonly clock: Clock;
   readonly seed: string;
-  /** The URL of the bare baseline server, if there is one. */
   readonly ceilingUrl: string | undefined;
   /** Called at the start and end of each measured interval, for the store and the bare server. */
   readonly onCounting: (isCounting: boolean) => void;
@@ -56,20 +54,16 @@ export async function measure(
   const time = { leadInMs, measuredMs, signal };
   const requestsOf =
     ratePerSecond === undefined ? prepareRequests(combination, options) : undefined;
-  const seen = await load(combination, options, {
-    leader,
-    requestsOf,
-    time: {
-      ...time,
-      begin() {
-        options.onCounting(true);
-        meter.begin();
-        readSyncs();
-      },
-      end() {
-        meter.end();
-        readSyncs();
-      },
+  const seen = await load(combination, options, leader, requestsOf, {
+    ...time,
+    begin() {
+      options.onCounting(true);
+      meter.begin();
+      readSyncs();
+    },
+    end() {
+      meter.end();
+      readSyncs();
     },
   });
   options.onCounting(false);
@@ -114,15 +108,9 @@ type RequestsOf = (connection: number) => readonly HttpRequest[];
 function load(
   { operation, connections, ratePerSecond }: BenchCombination,
   { store, sender, data, clock, seed }: MeasureOptions,
-  {
-    leader,
-    requestsOf,
-    time,
-  }: {
-    readonly leader: NodeId;
-    readonly requestsOf: RequestsOf | undefined;
-    readonly time: LoadTiming;
-  },
+  leader: NodeId,
+  requestsOf: RequestsOf | undefined,
+  time: LoadTiming,
 ): Promise<LoadResult> {
   const url = store.url(leader);
   // An open loop uses the harness's clients, which know each operation's scheduled time. autocannon

@@ -1,7 +1,6 @@
 import type { LatencySummary } from '../../../analysis/statistics/latency.ts';
 import type { OperationCounts } from '../../../analysis/statistics/operation-counts.ts';
 
-/** The resource use of a process during a measurement. */
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */
   readonly cores: number;
@@ -10,7 +9,6 @@ export interface ResourceUse {
   readonly memoryBytes: number;
 }
 
-/** The bottleneck that limited the throughput. */
 export type Bottleneck =
   /** A thread of the load generator was always busy. */
   | { readonly type: 'generator' }
@@ -53,7 +51,6 @@ export interface Measurement extends OperationCounts {
   readonly writesPerSync: number | null;
   /** The throughput of a bare HTTP server under the same load; null if it was not measured. */
   readonly ceilingPerSecond: number | null;
-  /** The operation counts of the bare server's measurement. */
   readonly ceiling: OperationCounts | null;
   /** The resource use of each node; empty if the nodes are not local processes. */
   readonly nodes: Readonly<Record<string, ResourceUse>>;

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { type Bottleneck, findBottleneck, type ResourceUse } from './measurement.ts';
+import { type Measurement, findBottleneck, type ResourceUse } from './measurement.ts';
 import { ProcessTree } from '../../../lib/processes/tree.ts';
 import { cpuSecondsOfMachine, type ProcessUsage, readUsage } from '../../../lib/processes/usage.ts';
 
@@ -32,13 +32,7 @@ export class ResourceMeter {
     this.#last = this.#read();
   }
 
-  /** Returns the resource use between `begin` and `end`. */
-  used(): {
-    readonly nodes: Readonly<Record<string, ResourceUse>>;
-    readonly generator: ResourceUse;
-    readonly othersCores: number | null;
-    readonly limit: Bottleneck;
-  } {
+  used(): Pick<Measurement, 'nodes' | 'generator' | 'othersCores' | 'limit'> {
     const last = this.#last ?? this.#read();
     const first = this.#first ?? last;
     const seconds = Math.max(0.001, (last.atMs - first.atMs) / 1000);

@@ -2,7 +2,6 @@ import type { Invocation } from '../../../contracts/client.ts';
 import type { Random } from '../../../lib/prng.ts';
 import { type Distribution, createKeySampler } from './keys.ts';
 
-/** A benchmarked operation type, or a mix of reads and writes. */
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
   readonly name: string;
@@ -25,7 +24,6 @@ const keyName = (key: number): string => `bench-${key}`;
 /** Transactions use separate keys, which all belong to this group. */
 const TXN_GROUP = 'bench-txn';
 
-/** Returns a sampler of the load's invocations. */
 export function createOperationSampler(
   { type, readShare }: BenchOperation,
   { keys, distribution, valueBytes }: Dataset,

@@ -14,7 +14,6 @@ const STOP_LIMIT_MS = 3000;
 /** A server process under measurement. Disposal stops it with SIGTERM. */
 export interface ServerProcess extends AsyncDisposable {
   readonly pid: number;
-  /** Writes to the process's standard input. */
   writeStdin(text: string): void;
   /** Sends SIGKILL and waits for the exit. */
   kill(): Promise<void>;

@@ -7,7 +7,6 @@ import { assignRoles, selectServingNodes } from '../../../lib/roles.ts';
 
 const PROBE_NS_MAX = 2 * SECOND;
 
-/** A running cluster, from the load generator's point of view. */
 export class BenchCluster {
   readonly target: Target;
   readonly #cluster: Cluster;

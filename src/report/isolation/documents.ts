@@ -1,15 +1,39 @@
 import type { IsolationResult, ReportedAnomaly } from '../../../checker/index.ts';
-import { sanitizeLine, truncate } from '../markdown.ts';
-import { writeElement, type XmlElement } from '../xml.ts';
-import { cycleSvg } from './picture.ts';
+import { codeBlock, escapeMarkdown, sanitizeLine, truncate } from '../markdown.ts';
+import { cycleSvg, cycleText } from './picture.ts';
 import {
-  formatTransactionCounts,
-  LEGEND,
   explainEdges,
-  summarizeIsolation,
   formatAnomalyTitle,
+  formatTransactionCounts,
   formatTransactions,
+  isolationHeadline,
+  LEGEND,
+  summarizeIsolation,
 } from './wording.ts';
+import { writeElement, type XmlElement } from '../xml.ts';
+
+const PICTURE_WIDTH = 100;
+
+/** Formats the result as a self-contained `explain.md`, with diagrams as text. */
+export function isolationMarkdown(result: IsolationResult): string {
+  const blocks = [
+    [`# ${isolationHeadline(result)}: ${result.isolation}`],
+    listed([formatTransactionCounts(result), ...summarizeIsolation(result)]),
+    result.anomalies.some(({ edges }) => edges.length > 0) ? [LEGEND] : [],
+    ...result.anomalies.flatMap((anomaly) => [
+      [`## ${formatAnomalyTitle(anomaly, result)}`],
+      anomaly.edges.length === 0 ? [] : codeBlock(cycleText(anomaly.edges, PICTURE_WIDTH)),
+      listed(explainEdges(anomaly)),
+      ...anomaly.reasons.map((reason) => [escapeMarkdown(reason)]),
+      codeBlock(formatTransactions(anomaly)),
+    ]),
+  ];
+  return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');
+}
+
+function listed(lines: readonly string[]): readonly string[] {
+  return lines.map((line) => `- ${escapeMarkdown(line)}`);
+}
 
 /**
  * Renders the result as one `<div class="isolation">` with all history text escaped. It uses no
