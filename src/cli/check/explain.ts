@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { IsolationResult } from '../../../checker/index.ts';
-
 import { runPaths } from '../../results/paths.ts';
 import {
   explainFile,
