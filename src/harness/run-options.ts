@@ -150,7 +150,6 @@ export interface RunResult {
    * if the run was interrupted or stopped at a violation.
    */
   readonly gateFailures: readonly GateFailure[];
-  /** The names of the gates that passed. */
   readonly passedGates: readonly string[];
   /** The nodes that exited unexpectedly. An exit with a `finding` is a crash of the store. */
   readonly unexpectedExits: readonly NodeExit[];

@@ -1,6 +1,5 @@
 import type { IsolationResult, ReportedAnomaly } from '../../checker/index.ts';
 
-/** The isolation result in the verdict of a run. */
 export interface RunIsolation extends IsolationResult {
   /**
    * The checking method. Bank balances can refute a level but not prove one, so with `balances` no

@@ -75,7 +75,6 @@ export interface ReportedStaleRead {
   readonly duringFaults: readonly FaultWindow[];
 }
 
-/** One operation of a counterexample. */
 export interface CounterexampleOperation extends ReportedOperation {
   /**
    * The proof does not need the result of this operation: it holds whether the operation takes effect

@@ -230,7 +230,7 @@ export class SimNode implements Endpoint {
   }
 
   receive(from: NodeId, bytes: Uint8Array): void {
-    this.#whenRunning((running) => {
+    this.whenRunning((running) => {
       try {
         running.driver?.receive(from, bytes);
       } catch (error) {
@@ -242,11 +242,7 @@ export class SimNode implements Endpoint {
   }
 
   disconnected(peer: NodeId): void {
-    this.#whenRunning((running) => running.driver?.disconnected(peer));
-  }
-
-  whenRunning(act: () => void): void {
-    this.#whenRunning(act);
+    this.whenRunning((running) => running.driver?.disconnected(peer));
   }
 
   /**
@@ -288,7 +284,7 @@ export class SimNode implements Endpoint {
     });
   }
 
-  #whenRunning(act: (running: RunningProcess) => void): void {
+  whenRunning(act: (running: RunningProcess) => void): void {
     const running = this.#running;
     if (running !== undefined) this.#enter(running, () => act(running));
   }

@@ -1,6 +1,5 @@
 import type { NodeId } from '../raft/core/types.ts';
 
-/** A violation of an invariant. */
 export interface Violation {
   /** The invariant's id, such as `election-safety` or `log-matching`. */
   readonly invariant: string;

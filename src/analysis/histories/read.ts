@@ -34,7 +34,6 @@ export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
 export type InitialState =
   { readonly type: 'known'; readonly state: Json } | { readonly type: 'unknown' };
 
-/** The initial states of the objects in a history. */
 export interface InitialStates {
   /** The state of every key not in `byKey`. By default those objects start empty. */
   readonly all?: InitialState | undefined;

@@ -19,7 +19,6 @@ export interface Histories {
   readonly standalone: readonly string[];
 }
 
-/** Selects the history file from the file names of a run directory. */
 export function selectHistoryFile(names: readonly string[]): string | undefined {
   return RUN_FILES.flatMap((name) => COMPRESSION_SUFFIXES.map((ending) => name + ending))
     .map((known) =>

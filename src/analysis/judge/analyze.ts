@@ -6,9 +6,14 @@ import type { Interpretation } from '../../results/interpretation.ts';
 import { AnalysisBudget, ReadingStopped } from './analysis-budget.ts';
 import type { Analysis, AnalysisRequest, HistoryRequest } from './analysis.ts';
 import { type CheckSelection, parseCheckSelection, interpretRun } from './interpretation.ts';
-import type { LoadedOperations, LoadRequest } from './load-operations.ts';
-import { loadHistory } from './load.ts';
+import {
+  type LoadedOperations,
+  type LoadRequest,
+  loadForModel,
+  makeReadOptions,
+} from './load-operations.ts';
 import { HistoryFiles } from './history-files.ts';
+import type { LoadedTransactions } from './isolation/load.ts';
 
 /**
  * Reads a history, chooses a model or isolation level from the flags and the history's shape, and
@@ -99,4 +104,32 @@ function makeLoadRequest(request: AnalysisRequest, choice: LoadRequest['choice']
   const { name, reading = {}, engine, run } = request;
   const isFromRun = run !== undefined && parseCheckSelection(request).model === undefined;
   return { name, reading, engine, choice, isFromRun };
+}
+
+/**
+ * Reads a history and classifies it as operations or transactions, without checking it.
+ *
+ * @throws UserError if the input is invalid or ambiguous or the flags do not apply; ReadingStopped
+ */
+async function loadHistory(
+  logs: HistoryFiles,
+  request: LoadRequest,
+): Promise<LoadedOperations | LoadedTransactions> {
+  const { choice } = request;
+  // Resolve the model first, so that a wrong name is reported without waiting for a pipe.
+  const model =
+    choice.model === undefined
+      ? undefined
+      : (await import('./choose-model.ts')).resolveModel(choice.model);
+  await logs.open();
+  if (model !== undefined)
+    return loadForModel(logs, request, makeReadOptions(request, model), { model });
+  const isRequired = choice.isolation !== undefined || choice.objects !== undefined;
+  if (!isRequired && !logs.mayHaveTransactions) {
+    const reading = makeReadOptions(request);
+    const { shape } = await logs.read(reading);
+    if (shape?.isTransactional !== true) return loadForModel(logs, request, reading);
+  }
+  const { loadTransactions } = await import('./isolation/load.ts');
+  return loadTransactions(logs, request, isRequired);
 }

@@ -1,12 +1,38 @@
-import { assertNever } from '../../lib/assert.ts';
+import { assertNever, assert } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { BUDGET_NS, MEMORY_BYTES_MAX } from './analysis-budget.ts';
 import { judgeFile } from './judge.ts';
 import type { LiveCounts, Violation } from './live-judge.ts';
-import type { LiveThread } from './live-messages.ts';
-import { addLiveViolation } from './live-violation.ts';
 import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
-import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
+import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
+import { FailureSelection } from './failure-selection.ts';
+
+/** The protocol of the live checking thread, which responds after the `end` notice. */
+export interface LiveThread extends ThreadProtocol {
+  readonly data: {
+    /** The path of `history.jsonl`, which may not exist yet. */
+    readonly path: string;
+    readonly model: string;
+    /** Whether to check keys before they are finished. */
+    readonly isWatching: boolean;
+  };
+  readonly question: void;
+  readonly answer: JudgeVerdict;
+  readonly progress:
+    | { readonly type: 'counts'; readonly counts: LiveCounts }
+    | {
+        readonly type: 'violation';
+        readonly violation: Violation;
+        /** The failure to add to the verdict if the thread crashes later. */
+        readonly failure: ReportedFailure;
+      };
+  readonly notice:
+    | { readonly type: 'finished'; readonly key: string; readonly line: number }
+    /** The file is complete, so the thread checks the remaining keys. */
+    | { readonly type: 'end'; readonly budgetNs: number; readonly memoryBytesMax: number }
+    /** The thread stops and leaves the remaining keys undecided. */
+    | { readonly type: 'interrupt' };
+}
 
 const PROGRAM = new URL('./live-worker.ts', import.meta.url);
 /** The thread's heap limit. The thread holds at most a few hundred thousand operations. */
@@ -162,4 +188,44 @@ export class BackgroundJudge implements AsyncDisposable {
         assertNever(progress);
     }
   }
+}
+
+/**
+ * Adds a violation that live checking found, so that it survives if the recheck of the complete
+ * file runs out of time or is interrupted before reaching that key.
+ *
+ * @throws InvariantError if the recheck found the history valid (a bug in Gong)
+ */
+function addLiveViolation(verdict: JudgeVerdict, failure: ReportedFailure): JudgeVerdict {
+  if (verdict.valid === false) return verdict;
+  assert(
+    verdict.valid === 'unknown',
+    `the final check missed a violation that live checking found: ${failure.sentence}`,
+  );
+  const unknown = verdict.unknown.filter(({ key }) => key !== failure.key);
+  const { keys } = verdict;
+  // When reading was interrupted, the key may be missing from the verdict.
+  const isCounted = unknown.length < verdict.unknown.length;
+  const selection = new FailureSelection();
+  selection.add(failure);
+  const engines = { ...verdict.engines };
+  for (const { key, engine } of verdict.unknown) {
+    if (key === failure.key && engine !== null) engines[engine] = (engines[engine] ?? 1) - 1;
+  }
+  engines[failure.engine] = (engines[failure.engine] ?? 0) + 1;
+  const { failures, stale } = selection.selected(failure.duringFaults);
+  return {
+    ...verdict,
+    valid: false,
+    keys: {
+      ...keys,
+      total: keys.total + (isCounted ? 0 : 1),
+      invalid: 1,
+      unknown: unknown.length,
+    },
+    engines,
+    failures,
+    stale,
+    unknown,
+  };
 }

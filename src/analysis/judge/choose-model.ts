@@ -7,6 +7,10 @@ import {
   withKeys,
   type Model,
   type Operation,
+  spread,
+  withoutDrains,
+  type HistoryEvent,
+  type MalformedDrain,
 } from '../../../checker/linearizability.ts';
 import { strictMultiRegister, withProcessPerSession } from '../../../checker/internal.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
@@ -14,7 +18,6 @@ import type { InitialStates, ReadHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { acceptsInitialStates } from './initial-states.ts';
-import { expandDrains } from './drains.ts';
 import { oneEventPerLine, type LineMapper } from './verdict.ts';
 
 /** A history with the model that checks it. All operations are well formed for that model. */
@@ -213,4 +216,35 @@ export function modelFaultError(parts: {
     fix: 'fix the model; checkModel (see checker/README.md) finds similar bugs',
     cause: parts.cause,
   });
+}
+
+/** A history in which each drain has been expanded into single dequeues. */
+interface DrainedHistory {
+  readonly type: 'drained';
+  readonly history: ReadHistory;
+  /** The number of drains that overlapped other operations on the same queue. */
+  readonly overlappedDrains: number;
+}
+
+/**
+ * Expands each drain into dequeues. Returns undefined if there are no drains or `model` is not a
+ * queue; `model` is undefined if it has yet to be inferred.
+ */
+function expandDrains(
+  history: ReadHistory,
+  model: Model | undefined,
+): DrainedHistory | MalformedDrain | undefined {
+  const isQueue = model?.structure === 'queue' || model?.structure === 'bag';
+  if (model !== undefined && !isQueue) return undefined;
+  const apart = withoutDrains(history.columns, history.events);
+  if (apart?.type !== 'undrained') return apart;
+  const { startOf, columns, crowded: overlappedDrains } = apart;
+  const lines = history.lines ?? Int32Array.from({ length: history.events }, (_, at) => at + 1);
+  const moved = (event: HistoryEvent): HistoryEvent => ({
+    ...event,
+    index: startOf[event.index] as number,
+  });
+  const nemesis = history.nemesis.map(moved);
+  const its = { ...history, columns, nemesis, lines: spread(lines, startOf) };
+  return { type: 'drained', history: its, overlappedDrains };
 }

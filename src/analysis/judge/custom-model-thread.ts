@@ -3,7 +3,7 @@ import { assert } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
 import { analyzeAs } from './analyze.ts';
 import { loadModelFile } from './model-file.ts';
-import { WATCH_SLOTS, type CustomModelThread } from './custom-model-messages.ts';
+import { WATCH_SLOTS, type CustomModelThread } from './custom-model-judge.ts';
 
 const host = new Host<CustomModelThread>();
 const interruption = new AbortController();

@@ -9,12 +9,11 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import { monotonicNs as now } from './analysis-budget.ts';
 import { findModel } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
-import type { LiveThread } from './live-messages.ts';
+import type { LiveThread } from './background-judge.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 /** The interval for polling the file for new data. */
 const POLL_MS = 100;
-/** The interval for checking unfinished keys. */
 const UNFINISHED_CHECK_INTERVAL_NS = SECOND;
 /** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
 const KEY_NS = SECOND;

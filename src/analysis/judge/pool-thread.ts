@@ -3,7 +3,7 @@ import { MODELS } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
 import { getKeyTable } from './key-partition.ts';
-import { IDLE, sharedClockNs as now, type PoolThread, type PoolTask } from './pool-messages.ts';
+import { IDLE, sharedClockNs as now, type PoolThread, type PoolTask } from './pool.ts';
 import { prove, makeResultWithoutSearch, type KeyResult } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
 import { isInterrupted, timeShareNs, claimNextKey } from './work-queue.ts';

@@ -35,7 +35,6 @@ export interface GuaranteeResult {
   readonly undecided: Undecided | null;
 }
 
-/** Builds a record with one entry for each guarantee. */
 export function perGuarantee<T>(entry: (guarantee: Guarantee) => T): Record<Guarantee, T> {
   return {
     readYourWrites: entry('readYourWrites'),

@@ -22,10 +22,7 @@ export async function healEverything(cluster: Cluster, nemeses: Iterable<Nemesis
   const [first] = failed;
   if (first === undefined) return;
   if (failed.length === 1 && first.error instanceof UserError) throw first.error;
-  const reasons = failed.map(({ kind, error }) => {
-    const reason = errorMessage(error);
-    return `${kind}: ${reason}`;
-  });
+  const reasons = failed.map(({ kind, error }) => `${kind}: ${errorMessage(error)}`);
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E128',

@@ -14,7 +14,6 @@ export type Placement = (client: number, invocation: Invocation) => NodeId;
 
 export interface PlacementOptions {
   readonly nodes: readonly NodeId[];
-  /** Returns the current members. */
   readonly members: () => readonly NodeId[];
   /** Returns the current leader, if known. */
   readonly leader: () => NodeId | undefined;

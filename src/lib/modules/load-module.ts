@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { findPackageJSON, registerHooks } from 'node:module';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { findPackageJSON, registerHooks, setSourceMapsSupport } from 'node:module';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { hasUpperCaseExtension, registerUpperCaseFile } from './upper-case-extension.ts';
+import { pathToFileURL, fileURLToPath } from 'node:url';
+import { compileFunction } from 'node:vm';
 
 export type LoadedModule = Readonly<Record<string, unknown>>;
 
@@ -22,7 +22,7 @@ export async function loadModule(
   registerProvidedModules(provided);
   if (hasUpperCaseExtension(file)) await registerUpperCaseFile(file);
   const url = pathToFileURL(file).href;
-  if (isTypeScript(file) && isInCommonJsPackage(url)) return loadCompiled(file);
+  if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadCompiled(file);
   try {
     return (await import(url)) as LoadedModule;
   } catch (error) {
@@ -55,10 +55,6 @@ async function loadCompiled(file: string): Promise<LoadedModule> {
   const inner = loaded['default'];
   const wasModule = typeof inner === 'object' && inner !== null && '__esModule' in inner;
   return wasModule ? inner : loaded;
-}
-
-function isTypeScript(file: string): boolean {
-  return file.endsWith('.ts');
 }
 
 /**
@@ -100,4 +96,46 @@ function findUpwards(folder: string, name: string): string | undefined {
   if (existsSync(file)) return file;
   const parent = path.dirname(folder);
   return parent === folder ? undefined : findUpwards(parent, name);
+}
+
+/** Whether the file is JavaScript or TypeScript with an extension such as `.TS`, which Node and tsx reject. */
+function hasUpperCaseExtension(file: string): boolean {
+  const extension = path.extname(file);
+  return /^\.[cm]?[jt]s$/i.test(extension) && extension !== extension.toLowerCase();
+}
+
+/**
+ * Makes a file with an upper-case extension importable under its own URL, so that relative imports
+ * and `import.meta` work. Throws if the file is unreadable or has a syntax error.
+ */
+async function registerUpperCaseFile(file: string): Promise<void> {
+  const realPath = realpathSync(file);
+  const text = readFileSync(realPath, 'utf8');
+  const source = /ts$/i.test(file) ? await compileTypeScript(text, file) : text;
+  const format = isCommonJs(source) ? 'commonjs' : 'module';
+  registerHooks({
+    load(url, context, next) {
+      const isThisFile = url.startsWith('file:') && fileURLToPath(url) === realPath;
+      return isThisFile ? { format, source, shortCircuit: true } : next(url, context);
+    },
+  });
+}
+
+async function compileTypeScript(typeScript: string, sourcefile: string): Promise<string> {
+  const { transform } = await import('esbuild');
+  // Source maps make error messages refer to the lines of the user's file.
+  setSourceMapsSupport(true);
+  const target = `node${process.versions.node}`;
+  const options = { loader: 'ts', target, sourcefile, sourcemap: 'inline' } as const;
+  return (await transform(typeScript, options)).code;
+}
+
+/** Node's rule for a file of unknown format: it is CommonJS if it parses as the body of a function. */
+function isCommonJs(source: string): boolean {
+  try {
+    compileFunction(source);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -106,7 +106,6 @@ export class NodeMetrics {
     this.#registerRequestMetrics(sources);
   }
 
-  /** The names of the `gong_` metrics. */
   get names(): readonly string[] {
     return this.#registry
       .getMetricsAsArray()

@@ -1,4 +1,3 @@
-/** The definition of a coverage counter. */
 export interface Counter {
   /** A one-line description of the counted event. */
   readonly description: string;
@@ -332,7 +331,6 @@ const CRASHES = {
   'crashed-at-Disk.allocate': { description: 'a process died while it preallocated a segment' },
 } as const;
 
-/** The kinds of `EnvironmentEvent`. */
 export type EnvironmentEventKind = keyof typeof DISKS | keyof typeof MACHINES;
 
 export type CoverageName =

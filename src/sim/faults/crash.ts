@@ -2,7 +2,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { type CrashMoment, type PortCall, RECOVERY_CALLS } from '../node-ports.ts';
 import type { SimNode } from '../node.ts';
-import { type Victims, chooseVictims } from './victims.ts';
+import { type Victims, chooseVictims, toDisposable } from './victims.ts';
 
 /**
  * Crashes processes inside a port call, rather than between two events, and restarts them after the
@@ -30,11 +30,7 @@ export async function injectCrashFault(
   const ends = chooseVictims(cluster, fault.victims, random).map((victim) =>
     crash(cluster, cluster.node(victim), fault, random.fork(victim)),
   );
-  return {
-    [Symbol.asyncDispose]: async () => {
-      for (const end of ends) end();
-    },
-  };
+  return toDisposable(ends);
 }
 
 /** Arms the crashes of one node and returns a function that ends the fault. */

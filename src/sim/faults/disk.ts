@@ -4,7 +4,8 @@ import type { SimCluster } from '../cluster.ts';
 import { flipBits, flipSnapshotBit } from '../disk/flip.ts';
 import type { SimNode } from '../node.ts';
 import type { RangeNs } from '../profile.ts';
-import { type Victims, chooseVictims } from './victims.ts';
+import { type Victims, chooseVictims, toDisposable } from './victims.ts';
+import { nodeId } from '../../raft/core/types.ts';
 
 /** Makes disks misbehave until the fault ends. */
 export interface DiskFault {
@@ -51,11 +52,7 @@ export async function injectDiskFault(
   const ends = chooseVictims(cluster, victims, random).map((victim) =>
     startDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
   );
-  return {
-    [Symbol.asyncDispose]: async () => {
-      for (const end of ends) end();
-    },
-  };
+  return toDisposable(ends);
 }
 
 /** Starts the fault on one node and returns a function that ends it. */
@@ -121,4 +118,61 @@ function flipSnapshot(
   node.stop({ type: 'killed' });
   node.start();
   return true;
+}
+
+/**
+ * Powers a node off and starts it on a copy of another node's directory, as after mounting the
+ * wrong disk or restoring the wrong backup. When the fault ends, the node restarts on its own
+ * directory.
+ */
+export interface CopiedDirectoryFault {
+  readonly type: 'copied-directory';
+  /** The first victim gets the copy. */
+  readonly victims: Victims;
+}
+
+export function injectCopiedDirectoryFault(
+  cluster: SimCluster,
+  { victims }: CopiedDirectoryFault,
+  random: Random,
+): AsyncDisposable {
+  const [victim] = chooseVictims(cluster, victims, random);
+  const others = cluster.nodes.filter((one) => one !== victim);
+  if (victim === undefined || others.length === 0) return toDisposable([]);
+  const node = cluster.node(victim);
+  node.stop({ type: 'power-failure' });
+  const giveBack = node.disk.replaceWithCopy(cluster.node(random.pick(others)).disk);
+  node.start();
+  return {
+    [Symbol.asyncDispose]: async () => {
+      if (giveBack !== undefined) node.stop({ type: 'killed' });
+      giveBack?.();
+      node.start();
+    },
+  };
+}
+
+/**
+ * Stops a node and restarts it with an empty directory when the fault ends, as after a disk
+ * replacement. It hits the first victim whose loss the cluster can tolerate, if any.
+ */
+export interface LostDirectoryFault {
+  readonly type: 'lost-directory';
+  readonly victims: Victims;
+}
+
+export function injectLostDirectoryFault(
+  cluster: SimCluster,
+  { victims }: LostDirectoryFault,
+  random: Random,
+): AsyncDisposable {
+  const victim = chooseVictims(cluster, victims, random).find((one) =>
+    cluster.mayErase(nodeId(one)),
+  );
+  const node = victim === undefined ? undefined : cluster.node(victim);
+  if (node !== undefined) {
+    node.stop({ type: 'killed' });
+    cluster.eraseDirectory(node.node);
+  }
+  return { [Symbol.asyncDispose]: async () => node?.start() };
 }

@@ -1,25 +1,32 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type AbsurdTermFault, injectAbsurdTermFault } from './absurd-term.ts';
-import { type CopiedDirectoryFault, injectCopiedDirectoryFault } from './copied-directory.ts';
-import { type CrashFault, injectCrashFault } from './crash.ts';
-import { type DiskFault, injectDiskFault } from './disk.ts';
-import { type ForgedValuesFault, injectForgedValuesFault } from './forged-values.ts';
-import { injectLostDirectoryFault, type LostDirectoryFault } from './lost-directory.ts';
-import { injectMembershipFault, type MembershipFault } from './membership.ts';
-import { injectNetworkFault, type NetworkFault } from './network.ts';
-import { injectTransferFault, type TransferFault } from './transfer.ts';
-import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
-import { type Victims, chooseVictims } from './victims.ts';
 import {
-  injectSnapshotSenderFault,
-  injectYoungLeaderFault,
-  injectYoungVoterFault,
+  type AbsurdTermFault,
+  injectAbsurdTermFault,
+  injectNetworkFault,
+  type NetworkFault,
+} from './network.ts';
+import {
+  type CopiedDirectoryFault,
+  injectCopiedDirectoryFault,
+  type DiskFault,
+  injectDiskFault,
+  injectLostDirectoryFault,
+  type LostDirectoryFault,
+} from './disk.ts';
+import { type CrashFault, injectCrashFault } from './crash.ts';
+import { type ForgedValuesFault, injectForgedValuesFault } from './forged-values.ts';
+import { injectMembershipFault, type MembershipFault } from './membership.ts';
+import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
+import { type Victims, chooseVictims, toDisposable } from './victims.ts';
+import {
+  injectTriggeredCrash,
   type SnapshotSenderFault,
   type YoungLeaderFault,
   type YoungVoterFault,
 } from './young-leader.ts';
+import { nodeId } from '../../raft/core/types.ts';
 
 export type { CrashFault } from './crash.ts';
 export type { MembershipGoal, MembershipFault } from './membership.ts';
@@ -97,11 +104,9 @@ export async function injectFault(
     case 'membership':
       return injectMembershipFault(cluster, fault, random);
     case 'young-leader':
-      return injectYoungLeaderFault(cluster, fault, random);
     case 'young-voter':
-      return injectYoungVoterFault(cluster, fault, random);
     case 'snapshot-sender':
-      return injectSnapshotSenderFault(cluster, fault, random);
+      return injectTriggeredCrash(cluster, fault, random);
     case 'mute-leader':
       return injectMuteLeaderFault(cluster, fault, random);
     case 'absurd-term':
@@ -142,10 +147,18 @@ function injectPowerFault(
   return toDisposable(nodes.map((node) => () => node.start()));
 }
 
-function toDisposable(ends: readonly (() => void)[]): AsyncDisposable {
-  return {
-    [Symbol.asyncDispose]: async () => {
-      for (const end of ends) end();
-    },
-  };
+/** Sends a leadership transfer request to a random node (thesis §3.10). */
+export interface TransferFault {
+  readonly type: 'transfer';
+  /** The first of these nodes is the target. If omitted, the leader chooses. */
+  readonly to?: Victims;
+}
+
+function injectTransferFault(cluster: SimCluster, { to }: TransferFault, random: Random): void {
+  const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
+  const request = {
+    type: 'transfer',
+    to: target === undefined ? undefined : nodeId(target),
+  } as const;
+  cluster.node(random.pick(cluster.nodes)).submit(request, () => {});
 }

@@ -1,6 +1,39 @@
 import type { Random } from '../../lib/prng.ts';
+import { encodeBatch, type Seal } from '../../raft/driver/wal-segments.ts';
 import type { SimCluster } from '../cluster.ts';
-import { Forger } from './forged-payloads.ts';
+
+/** The salt that an attacker would guess first. */
+const GUESSED_SALT = 1;
+
+/**
+ * Generates adversarial values that contain valid WAL batches with high batch numbers. If the write
+ * of such a value is torn, recovery must not mistake the remains for real batches.
+ */
+export class Forger {
+  readonly #batches: readonly string[] = [
+    forgedBatch(() => undefined),
+    forgedBatch((number) => ({ salt: GUESSED_SALT, synced: number })),
+  ];
+
+  /** Returns a value with a batch in each of several sectors, so some survive a torn write. */
+  value(random: Random, bytesMin: number = 0): string {
+    const batch = random.pick(this.#batches);
+    const filler = 'x'.repeat(random.integer(0, 400));
+    const chunk = `${filler}${batch}`;
+    const count = random.integer(1, 6);
+    return chunk.repeat(Math.max(count, Math.ceil(bytesMin / chunk.length)));
+  }
+}
+
+/** Searches for an all-ASCII batch, which survives UTF-8. One in several hundred qualifies. */
+function forgedBatch(sealOf: (number: number) => Seal | undefined): string {
+  for (let low = 1; ; low++) {
+    const ascii = (low & 0x7f) + ((low >> 7) & 0x7f) * 2 ** 8 + (low >> 14) * 2 ** 16;
+    const number = 0x7f * 2 ** 32 + ascii;
+    const bytes = encodeBatch(number, () => {}, sealOf(number));
+    if (bytes.every((byte) => byte < 0x80)) return String.fromCharCode(...bytes);
+  }
+}
 
 /** Writes adversarial values that look like batches of a node's WAL. */
 export interface ForgedValuesFault {
@@ -20,25 +53,14 @@ export function injectForgedValuesFault(
 ): AsyncDisposable {
   const forger = new Forger();
   const ended = new AbortController();
-  void write(cluster, { forger, everyNs, bytesMin, random, ended: ended.signal });
+  const write = async (): Promise<void> => {
+    while (!ended.signal.aborted) {
+      const client = cluster.connect(random.pick(cluster.nodes), `forger/${random.float()}`, KV);
+      const put = { f: 'put', key: 'forged', value: forger.value(random, bytesMin) };
+      await client.invoke(put, cluster.profile.node.requestTimeoutNs);
+      await cluster.sleep(random.integer(1, 2 * everyNs));
+    }
+  };
+  void write();
   return { [Symbol.asyncDispose]: async () => ended.abort() };
-}
-
-async function write(
-  cluster: SimCluster,
-  how: {
-    readonly forger: Forger;
-    readonly everyNs: number;
-    readonly bytesMin: number | undefined;
-    readonly random: Random;
-    readonly ended: AbortSignal;
-  },
-): Promise<void> {
-  const { forger, everyNs, bytesMin, random, ended } = how;
-  while (!ended.aborted) {
-    const client = cluster.connect(random.pick(cluster.nodes), `forger/${random.float()}`, KV);
-    const put = { f: 'put', key: 'forged', value: forger.value(random, bytesMin) };
-    await client.invoke(put, cluster.profile.node.requestTimeoutNs);
-    await cluster.sleep(random.integer(1, 2 * everyNs));
-  }
 }

@@ -50,3 +50,12 @@ function drawVictims(cluster: SimCluster, victims: Victims, random: Random): rea
       return victims;
   }
 }
+
+/** Returns the handle of a fault. Disposal ends the fault on each victim, in order. */
+export function toDisposable(ends: readonly (() => void)[]): AsyncDisposable {
+  return {
+    [Symbol.asyncDispose]: async () => {
+      for (const end of ends) end();
+    },
+  };
+}

@@ -1,9 +1,7 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
-import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { CrashMoment, PortCall } from '../node-ports.ts';
-import type { RangeNs } from '../profile.ts';
 
 /** The crash that follows a trigger event. */
 interface TriggeredCrash {
@@ -40,67 +38,24 @@ export interface SnapshotSenderFault extends TriggeredCrash {
   readonly type: 'snapshot-sender';
 }
 
+/** The cluster event that triggers each kind of crash. */
+const TRIGGERS = {
+  'young-leader': 'onElected',
+  'young-voter': 'onVoted',
+  'snapshot-sender': 'onSnapshotRead',
+} as const;
+
 /** Disposal disarms the pending crashes and restarts the nodes that this fault stopped. */
-export function injectYoungLeaderFault(
+export function injectTriggeredCrash(
   cluster: SimCluster,
-  fault: YoungLeaderFault,
+  { type, how, call, nthMax, moment }: YoungLeaderFault | YoungVoterFault | SnapshotSenderFault,
   random: Random,
 ): AsyncDisposable {
-  return crashOnTrigger((listener) => cluster.onElected(listener), {
-    cluster,
-    fault,
-    random,
-    restartNs: cluster.profile.restartNs,
-  });
-}
-
-/** Disposal works as in `injectYoungLeaderFault`. */
-export function injectYoungVoterFault(
-  cluster: SimCluster,
-  fault: YoungVoterFault,
-  random: Random,
-): AsyncDisposable {
-  return crashOnTrigger((listener) => cluster.onVoted(listener), {
-    cluster,
-    fault,
-    random,
-    restartNs: {
-      minNs: MILLISECOND,
-      maxNs: Math.max(MILLISECOND, cluster.profile.restartNs.minNs),
-    },
-  });
-}
-
-/** Disposal works as in `injectYoungLeaderFault`. */
-export function injectSnapshotSenderFault(
-  cluster: SimCluster,
-  fault: SnapshotSenderFault,
-  random: Random,
-): AsyncDisposable {
-  return crashOnTrigger((listener) => cluster.onSnapshotRead(listener), {
-    cluster,
-    fault,
-    random,
-    restartNs: cluster.profile.restartNs,
-  });
-}
-
-function crashOnTrigger(
-  listen: (listener: (node: NodeId) => void) => () => void,
-  {
-    cluster,
-    fault: { how, call, nthMax, moment },
-    random,
-    restartNs: { minNs, maxNs },
-  }: {
-    readonly cluster: SimCluster;
-    readonly fault: TriggeredCrash;
-    readonly random: Random;
-    readonly restartNs: RangeNs;
-  },
-): AsyncDisposable {
+  const { restartNs } = cluster.profile;
+  const immediateNs = { minNs: MILLISECOND, maxNs: Math.max(MILLISECOND, restartNs.minNs) };
+  const { minNs, maxNs } = type === 'young-voter' ? immediateNs : restartNs;
   const ends: (() => void)[] = [];
-  const stopListening = listen((id) => {
+  const stopListening = cluster[TRIGGERS[type]]((id) => {
     const node = cluster.node(id);
     const disarm = node.crashAt({
       call,

@@ -4,12 +4,15 @@ import {
   isJoint,
   isSameSet,
   isVoter,
+  allVoters,
 } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
-import type { Ready } from '../../raft/core/types.ts';
+import type { Ready, NodeId } from '../../raft/core/types.ts';
 import type { NodeView } from './node-view.ts';
 import * as format from '../trace/format.ts';
 import type { ReportViolation } from './report.ts';
+import type { ChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
+import type { CommittedEntries } from './state-machine-safety.ts';
 
 /**
  * Checks that a leader starts a change only from a committed configuration and after committing an
@@ -91,4 +94,50 @@ export function checkRemovedLeaderStepsDown(
     `${node} still leads in term ${term}, though the configuration ` +
     `${format.configuration(configuration)} that it committed at index ${index} excludes it`;
   report('who-left-leads-no-more', [node], explanation);
+}
+
+interface PendingChange {
+  readonly voters: readonly NodeId[];
+  /** The highest committed index at the time of the request. */
+  readonly committedIndex: number;
+}
+
+/**
+ * Checks that a confirmed membership change was committed, by any leader, after it was requested
+ * (Raft §6). Operators decommission machines based on that confirmation.
+ */
+export function makeConfirmedChanges(
+  report: ReportViolation,
+  committed: CommittedEntries,
+): {
+  submitted(node: NodeId, request: number, change: MembershipChange): void;
+  answered(node: NodeId, request: number, answer: ChangeResponse): void;
+  stopped(node: NodeId): void;
+} {
+  const open = new Map<NodeId, Map<number, PendingChange>>();
+  return {
+    submitted(node, request, { voters }) {
+      const pending = open.get(node) ?? new Map<number, PendingChange>();
+      open.set(node, pending.set(request, { voters, committedIndex: committed.lastIndex }));
+    },
+    answered(node, request, answer) {
+      const pending = open.get(node)?.get(request);
+      open.get(node)?.delete(request);
+      if (pending === undefined || answer.type !== 'ok') return;
+      const { voters, committedIndex } = pending;
+      const { index } = answer;
+      const entry = committed.at(index);
+      const made = entry?.kind === 'configuration' ? decodeConfiguration(entry.data) : undefined;
+      const isMade = made !== undefined && !isJoint(made) && isSameSet(voters, allVoters(made));
+      if (isMade && index > committedIndex) return;
+      const there = made === undefined ? 'no configuration' : format.configuration(made);
+      const explanation =
+        `${node} confirmed the voters ${voters.join(' ')} at index ${index}, ` +
+        (isMade ? 'which was committed before the request' : `where ${there} is committed`);
+      report('confirmed-change-was-made', [node], explanation);
+    },
+    stopped(node) {
+      open.delete(node);
+    },
+  };
 }

@@ -3,7 +3,6 @@ import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 /** An entry that some node has appended. */
 export interface KnownEntry {
   readonly entry: Entry;
-  /** The term of the preceding entry. */
   readonly previousTerm: number;
   /** The first node that was seen to append the entry. */
   readonly node: NodeId;

@@ -1,10 +1,19 @@
 import { defined } from '../../lib/assert.ts';
-import type { HardState, Input, LogChange, NodeId, Ready } from '../../raft/core/types.ts';
-import { term } from '../../raft/core/types.ts';
+import {
+  type HardState,
+  type Input,
+  type LogChange,
+  type NodeId,
+  type Ready,
+  term,
+} from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
 import type { Violation } from '../violation.ts';
-import { makeAcknowledgedOnMajority } from './acknowledged-on-majority.ts';
+import {
+  makeAcknowledgedOnMajority,
+  checkAcknowledgementOnDisk,
+} from './acknowledged-on-majority.ts';
 import {
   allVoters,
   type Configuration,
@@ -16,28 +25,21 @@ import {
   checkElectedByQuorum,
   checkOneChangeAtATime,
   checkRemovedLeaderStepsDown,
+  makeConfirmedChanges,
 } from './configuration-changes.ts';
-import { makeConfirmedChanges } from './confirmed-changes.ts';
-import { checkAcknowledgementOnDisk } from './acknowledgement-on-disk.ts';
-import { CommittedEntries } from './committed.ts';
-import { makeElectionSafety } from './election-safety.ts';
+import { CommittedEntries, checkApply, checkCommit } from './state-machine-safety.ts';
+import { makeElectionSafety, checkLeaderAppendOnly, makeLeaseExclusive } from './leadership.ts';
 import { EntryTree } from './entry-tree.ts';
-import { checkLeaderAppendOnly } from './leader-append-only.ts';
-import { makeLeaseExclusive } from './lease-exclusive.ts';
 import { makeLeaderCompleteness } from './leader-completeness.ts';
 import { checkLogBounded } from './log-bounded.ts';
 import { checkLogMatching, checkRestoredLogMatching } from './log-matching.ts';
-import { checkCommitMonotonic, checkTermMonotonic } from './monotonic.ts';
-import { checkNodeStop } from './node-failed.ts';
+import { checkNodeStop, checkRecovery, CopiedDirectories } from './recovery.ts';
 import { NodeView } from './node-view.ts';
 import { makeReadConfirmed } from './read-confirmed.ts';
 import { makeReadReflectsAcknowledged } from './reads.ts';
-import { CopiedDirectories } from './own-directory.ts';
-import { makeReport, type InvariantPorts } from './report.ts';
-import { checkApply, checkCommit } from './state-machine-safety.ts';
+import { makeReport, type InvariantPorts, type ReportViolation } from './report.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
 import { makeSnapshotSafety } from './snapshots.ts';
-import { checkRecovery } from './recovery.ts';
 import {
   checkHardState,
   checkOwnVoteOnDisk,
@@ -242,4 +244,20 @@ export function toWalRecords({ hardState, logChange, entries }: Ready): WalRecor
     entries,
     ...(type === 'replaced' ? { isReplaced: true } : {}),
   };
+}
+
+/** Checks that the commit index never decreases within an incarnation (Raft, Figure 2). */
+function checkCommitMonotonic(report: ReportViolation, view: NodeView, ready: Ready): void {
+  if (ready.commitIndex >= view.commitIndex) return;
+  const explanation =
+    `${view.node} lowered its commit index from ${view.commitIndex} to ${ready.commitIndex} ` +
+    `in term ${ready.term}`;
+  report('commit-never-back', [view.node], explanation);
+}
+
+/** Checks that the term never decreases, starting from the recovered term (Raft §5.1, Figure 2). */
+function checkTermMonotonic(report: ReportViolation, view: NodeView, ready: Ready): void {
+  if (ready.term >= view.term) return;
+  const explanation = `${view.node} went back from term ${view.term} to term ${ready.term}`;
+  report('disk-term-never-back', [view.node], explanation);
 }

@@ -2,6 +2,9 @@ import type { RestoredState } from '../../raft/core/core.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
+import type { Incarnation, StopReason, EnvironmentEvent } from '../observer.ts';
+import { DiskError } from '../disk/disk.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 
 /**
  * Checks that a restarted node recovers everything that was synced, followed only by data that it
@@ -40,4 +43,47 @@ export function checkRecovery(
     `${base.index + entries.length}, which it never wrote (synced: term ${hard.term}, index ` +
     `${log.lastIndex})`;
   report('synced-found-again', [node], explanation);
+}
+
+/**
+ * Checks that a node exits only on a disk error and refuses to start only on a damaged disk. Any
+ * other stop is a bug. ENOENT does not count as a disk error.
+ */
+export function checkNodeStop(
+  report: ReportViolation,
+  { node, number }: Incarnation,
+  stop: StopReason,
+  disk: { readonly isDamaged: boolean },
+): void {
+  if (stop.type === 'killed' || stop.type === 'power-failure') return;
+  const { error } = stop;
+  const cause = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  if (stop.type === 'refused') {
+    if (disk.isDamaged) return;
+    const explanation = `${node} refused to start although no fault damaged its disk (incarnation ${number}): ${cause}`;
+    report('node-failed', [node], explanation);
+  } else if (!(error instanceof DiskError) || error.code === 'ENOENT') {
+    report('node-failed', [node], `${node} exited unexpectedly in incarnation ${number}: ${cause}`);
+  }
+}
+
+/** Tracks the nodes that currently have a copy of another node's directory. */
+export class CopiedDirectories {
+  readonly #nodes = new Set<NodeId>();
+
+  happened({ kind, node }: EnvironmentEvent): void {
+    if (node === undefined) return;
+    if (kind === 'directory-copied') this.#nodes.add(node);
+    if (kind === 'directory-given-back') this.#nodes.delete(node);
+  }
+
+  has(node: NodeId): boolean {
+    return this.#nodes.has(node);
+  }
+
+  /** Checks that a starting node is on its own directory (Raft, Figure 2: persistent state). */
+  started(report: ReportViolation, node: NodeId): void {
+    if (!this.#nodes.has(node)) return;
+    report('own-directory', [node], `${node} started on a copy of another node's directory`);
+  }
 }

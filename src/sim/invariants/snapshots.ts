@@ -12,7 +12,7 @@ import {
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { StateMachine } from '../../raft/kv/state-machine.ts';
 import { hasSameMembers } from '../same-members.ts';
-import type { CommittedEntries } from './committed.ts';
+import type { CommittedEntries } from './state-machine-safety.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';

@@ -4,11 +4,9 @@ import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configurat
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
 import { toWalRecords, makeInvariants } from './invariants.ts';
-import { checkNodeStop } from './node-failed.ts';
+import { checkNodeStop, checkRecovery, CopiedDirectories } from './recovery.ts';
 import { NodeView } from './node-view.ts';
-import { CopiedDirectories } from './own-directory.ts';
 import { makeReport, type InvariantPorts } from './report.ts';
-import { checkRecovery } from './recovery.ts';
 
 /** The disk events that mean that written data was lost. */
 const LOSSES: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([

@@ -1,6 +1,6 @@
 import { workloads } from '../../../workloads/index.ts';
 import type { Client, Invocation } from '../../contracts/client.ts';
-import type { NodeId as Name } from '../../contracts/names.ts';
+import type { NodeId } from '../../contracts/names.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { interpret } from '../../harness/interpreter/interpreter.ts';
 import { closedLoop, openLoop, type Pace } from '../../harness/interpreter/pace.ts';
@@ -10,8 +10,8 @@ import type { Random } from '../../lib/prng.ts';
 import type { ClientKind } from '../client.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { Simulation } from '../simulation.ts';
-import type { ScenarioLoad } from './scenario.ts';
-import { performScript } from './script.ts';
+import type { ScenarioLoad, ScheduledOperation } from './scenario.ts';
+import { LogicalClient } from '../../harness/interpreter/logical-client.ts';
 
 /** The running clients of a simulation. */
 export interface Clients {
@@ -41,19 +41,19 @@ export function startClients(
   },
 ): Clients {
   const { sim, cluster, ports, ended } = options;
+  const workload = workloadOf(load);
   if (load.operations !== undefined) {
     const kind = kindOfClients(load);
-    const connect = (node: Name, atNs: number): Client => cluster.connect(node, `at/${atNs}`, kind);
-    const { finalReadsFor } = workloadOf(load);
+    const connect = (node: NodeId, atNs: number): Client =>
+      cluster.connect(node, `at/${atNs}`, kind);
     return performScript(load.operations, {
       ...ports,
       connect,
       nodes: cluster.nodes,
-      lookAt: finalReadsFor,
+      lookAt: workload.finalReadsFor,
       ended,
     });
   }
-  const workload = workloadOf(load);
   const generator = workload.generator(
     {
       keyOps: load.keyOps,
@@ -88,4 +88,49 @@ function thinkingLoop(sim: Simulation, meanNs: number, random: Random): Pace {
       return undefined;
     },
   };
+}
+
+interface ScriptOptions extends Omit<ClientPorts, 'connect'> {
+  /**
+   * @param atNs - the operation's send time, which identifies the client independently of other
+   *   operations
+   */
+  readonly connect: (node: NodeId, atNs: number) => Client;
+  readonly nodes: readonly NodeId[];
+  /** See `Workload.lookAt`. */
+  readonly lookAt: (key: string) => readonly Invocation[];
+  /** No operation starts after this signal. Pending ones are awaited. */
+  readonly ended: AbortSignal;
+}
+
+/** Runs each operation on its own client, so that removing one shifts none of the others. */
+function performScript(operations: readonly ScheduledOperation[], options: ScriptOptions): Clients {
+  const working = Promise.all(
+    operations.map((operation, process) => perform(operation, process, options)),
+  );
+  const keys = new Set(operations.flatMap(({ key }) => key ?? []));
+  return {
+    working: working.then(() => operations.length),
+    finalReads: () => [...keys].flatMap(options.lookAt),
+  };
+}
+
+async function perform(
+  { atNs, node: name, f, key, value }: ScheduledOperation,
+  process: number,
+  { connect, nodes, ended, ...ports }: ScriptOptions,
+): Promise<void> {
+  await ports.clock.sleep(atNs, ended);
+  if (ended.aborted) return;
+  const node = defined(
+    nodes.find((one) => one === name),
+    `node ${name} exists`,
+  );
+  await using client = new LogicalClient(
+    { ...ports, connect: (to) => connect(to, atNs) },
+    () => node,
+    process,
+    1,
+  );
+  await client.perform({ f, ...(key === undefined ? {} : { key }), value });
 }

@@ -1,11 +1,12 @@
 export { readCorpus, runCorpus } from './corpus.ts';
-export { type DefectSearchResult, searchForDefect } from './defect-search.ts';
 export { plantDefect, constrainForDefect } from './planted.ts';
 export { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 export { digestRun, runSeed } from './run-seed.ts';
 export { nodesOf, type Scenario } from './scenario.ts';
 export { readScenarioFile, scenarioJson, validateScenario } from './scenario-file.ts';
 export {
+  type DefectSearchResult,
+  searchForDefect,
   searchSeeds,
   type SearchOptions,
   type SearchProgress,

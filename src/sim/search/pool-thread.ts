@@ -1,7 +1,7 @@
 // The worker thread that runs seeds. A simulated run is independent of the thread that runs it.
 import { Host } from '../../lib/threads/host.ts';
 import { plantDefect } from './planted.ts';
-import type { SeedThread } from './pool-messages.ts';
+import type { SeedThread } from './pool.ts';
 import { summarizeRun, runSeed } from './run-seed.ts';
 
 /** The interval between progress reports. */

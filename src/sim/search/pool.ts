@@ -1,10 +1,22 @@
 import { InvariantError } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
-import type { SeedThread } from './pool-messages.ts';
+import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
 import type { SeedOutcome } from './run-seed.ts';
 import type { Constraints } from './swarm/swarm.ts';
+
+/** The protocol of a worker thread that runs a seed and returns its outcome. */
+export interface SeedThread extends ThreadProtocol {
+  readonly question: {
+    readonly seed: string;
+    readonly constraints: Constraints;
+    /** The name of the planted bug, if any. */
+    readonly defect: string | undefined;
+  };
+  readonly answer: SeedOutcome;
+  /** The simulated time that the run has reached, in nanoseconds. */
+  readonly progress: number;
+}
 
 const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
 /** The heap limit of a worker. A run holds its history, logs and disks in memory. */

@@ -40,7 +40,6 @@ export interface ScheduledOperation {
   readonly value: Json;
 }
 
-/** The client load of a scenario. */
 export interface ScenarioLoad {
   readonly workload: string;
   readonly concurrency: number;

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { MILLISECOND } from '../../lib/duration.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { addCounts, type Counts, zeroCounts } from '../coverage/coverage.ts';
 import type { LivenessStats } from '../liveness/liveness.ts';
 import type { Violation } from '../violation.ts';
@@ -7,6 +7,7 @@ import { SeedWorker } from './pool.ts';
 import { digestRuns, type SeedOutcome } from './run-seed.ts';
 import type { Scenario } from './scenario.ts';
 import { type Constraints, drawScenario } from './swarm/swarm.ts';
+import { constrainForDefect } from './planted.ts';
 
 export interface SearchProgress {
   /** The number of finished seeds. */
@@ -222,4 +223,43 @@ class Search {
     for (const running of this.#running.values()) simulatedNs += running.simulatedNs;
     onProgress({ done: this.#ended.length, simulatedNs, wallNs: this.#wallNs() });
   }
+}
+
+/** The result of a search for one planted bug. */
+export interface DefectSearchResult {
+  readonly defect: string;
+  /** The failure, or undefined if the bug was not found within the budget. */
+  readonly found: SearchFailure | undefined;
+  /** The number of seeds run, including the failing one. */
+  readonly seeds: number;
+  readonly simulatedNs: number;
+  readonly cpuNs: number;
+  readonly wallNs: number;
+  readonly isInterrupted: boolean;
+}
+
+const DEFECT_BUDGET_NS = 60 * SECOND;
+
+/**
+ * Searches seeds 1, 2, 3, … for a planted bug until one fails.
+ *
+ * @param defect - a name in `DEFECTS`
+ * @param options - `budgetNs` is wall-clock time and defaults to 60 s
+ */
+export async function searchForDefect(
+  defect: string,
+  options: Omit<SearchOptions, 'seeds' | 'defect'> = {},
+): Promise<DefectSearchResult> {
+  const { ran, firstFailure, simulatedNs, cpuNs, wallNs, isInterrupted } = await searchSeeds({
+    budgetNs: DEFECT_BUDGET_NS,
+    ...options,
+    constraints: constrainForDefect(defect, options.constraints),
+    seeds: allSeeds(),
+    defect,
+  });
+  return { defect, found: firstFailure, seeds: ran, simulatedNs, cpuNs, wallNs, isInterrupted };
+}
+
+function* allSeeds(): Generator<string> {
+  for (let seed = 1; ; seed++) yield String(seed);
 }

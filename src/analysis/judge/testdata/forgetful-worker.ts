@@ -4,7 +4,7 @@ import { Host } from '../../../lib/threads/host.ts';
 import { monotonicNs as now } from '../analysis-budget.ts';
 import { findModel } from '../choose-model.ts';
 import { LiveJudge } from '../live-judge.ts';
-import type { LiveThread } from '../live-messages.ts';
+import type { LiveThread } from '../background-judge.ts';
 
 const host = new Host<LiveThread>();
 const { path, model } = host.data;

@@ -1,6 +1,6 @@
 // A pool worker that takes a key and allocates until its heap is exhausted.
 import { Host } from '../../../lib/threads/host.ts';
-import type { PoolThread } from '../pool-messages.ts';
+import type { PoolThread } from '../pool.ts';
 import { claimNextKey } from '../work-queue.ts';
 
 const host = new Host<PoolThread>();

@@ -1,6 +1,6 @@
 // A live checking thread that hangs when the verdict is requested.
 import { Host } from '../../../lib/threads/host.ts';
-import type { LiveThread } from '../live-messages.ts';
+import type { LiveThread } from '../background-judge.ts';
 
 new Host<LiveThread>().serve(
   () => new Promise(() => {}),

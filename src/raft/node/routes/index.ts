@@ -2,7 +2,7 @@ import { lockRoute, queueRoute, setRoute } from './objects.ts';
 import type { Route } from './call.ts';
 import { sessionRoute } from './sessions.ts';
 import { transactionRoute } from './transactions.ts';
-import { transferRoute } from './transfer.ts';
+import { transferRoute } from './cluster.ts';
 import { valueRoute } from './values.ts';
 
 export type { RoutedRequest, Route, RouteOptions } from './call.ts';

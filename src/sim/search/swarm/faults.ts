@@ -31,7 +31,6 @@ export interface FaultContext {
   readonly calmNs: number;
   /** `bounded` clocks never jump. With `drifting` clocks, the faults target leases. */
   readonly clocks: 'any' | 'bounded' | 'drifting';
-  /** Whether the scenario has membership changes. */
   readonly changesMembers: boolean;
   /** Whether logs are compacted so often that snapshots are sent frequently. */
   readonly compactsOften: boolean;

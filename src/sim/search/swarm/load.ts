@@ -56,7 +56,6 @@ const REGISTERS = ['register', 'rw-register'];
 /** These newer workloads are drawn separately so that most seeds kept their scenario. */
 const ADDED_WORKLOADS = ['bank', 'staleness', 'churn'];
 
-/** Draws the workload-specific settings. */
 function drawSettings(workload: string, random: Random): Readonly<Record<string, number>> {
   switch (workload) {
     case 'append':

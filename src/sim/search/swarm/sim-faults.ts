@@ -1,5 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
+import type { DiskTrouble } from '../../faults/disk.ts';
 import type {
   CrashFault,
   LinkChoice,
@@ -238,52 +239,35 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'full-disk',
     nodesMin: 1,
     lasts: LONG,
-    draw: ({ faultBias }, random) => ({
-      type: 'disk',
-      victims: weighted(random, faultBias.victims),
-      trouble: { type: 'full', freeBytes: random.integer(0, 4096) },
-    }),
+    draw: onDisks((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
   },
   {
     name: 'failed-sync',
     nodesMin: 1,
     lasts: SHORT,
-    draw: ({ faultBias }, random) => ({
-      type: 'disk',
-      victims: weighted(random, faultBias.victims),
-      trouble: { type: 'failed-sync' },
-    }),
+    draw: onDisks(() => ({ type: 'failed-sync' })),
   },
   {
     name: 'read-errors',
     nodesMin: 1,
     lasts: LONG,
-    draw: ({ faultBias }, random) => ({
-      type: 'disk',
-      victims: weighted(random, faultBias.victims),
-      trouble: { type: 'read-errors', probability: logUniform(random, 10, 1000) / 1000 },
-    }),
+    draw: onDisks((random) => ({
+      type: 'read-errors',
+      probability: logUniform(random, 10, 1000) / 1000,
+    })),
   },
   {
     name: 'bit-flips',
     // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
     lasts: SHORT,
-    draw: ({ faultBias }, random) => ({
-      type: 'disk',
-      victims: weighted(random, faultBias.victims),
-      trouble: { type: 'bit-flips', count: logUniform(random, 1, 16) },
-    }),
+    draw: onDisks((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
   },
   {
     name: 'snapshot-flip',
     nodesMin: 3,
     lasts: SHORT,
-    draw: ({ faultBias }, random) => ({
-      type: 'disk',
-      victims: weighted(random, faultBias.victims),
-      trouble: { type: 'snapshot-flip', when: random.pick(['now', 'restart']) },
-    }),
+    draw: onDisks((random) => ({ type: 'snapshot-flip', when: random.pick(['now', 'restart']) })),
   },
   {
     name: 'snapshot-flip-when-read',
@@ -298,6 +282,15 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     }),
   },
 ];
+
+/** Returns the `draw` of a disk fault family. The victims are drawn before the trouble. */
+function onDisks(drawTrouble: (random: Random) => DiskTrouble): SimFamily['draw'] {
+  return ({ faultBias }, random) => ({
+    type: 'disk',
+    victims: weighted(random, faultBias.victims),
+    trouble: drawTrouble(random),
+  });
+}
 
 /** Draws a crash at some point during a snapshot transfer. */
 export function drawSenderCrash(random: Random): SnapshotSenderFault {

@@ -15,7 +15,6 @@ export interface Constraints {
   readonly simTimeNs?: number | undefined;
   /** The cluster size, from 1 to 7. */
   readonly nodes?: number | undefined;
-  /** The workload name. */
   readonly workload?: string | undefined;
   /** Gives every seed membership changes. */
   readonly changesMembers?: boolean | undefined;

@@ -3,7 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { zeroCounts } from '../../coverage/coverage.ts';
 import { Host } from '../../../lib/threads/host.ts';
-import type { SeedThread } from '../pool-messages.ts';
+import type { SeedThread } from '../pool.ts';
 import type { SeedOutcome } from '../run-seed.ts';
 
 function outcome(seed: string, isFailure: boolean): SeedOutcome {

@@ -3,7 +3,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { batchAt } from '../../raft/driver/wal-segments.ts';
 import { injectFault } from './faults.ts';
-import { Forger } from './forged-payloads.ts';
+import { Forger } from './forged-values.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 /** Returns the salts of the valid WAL batches embedded in an encoded value. */
