@@ -352,7 +352,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'events with an increasing index are read as one log',
     command: 'check FILE',
     exit: 0,
-    omits: /logs stand/,
+    omits: /concatenates/,
     shared: ['recorded/one-log-taken-for-two.edn'],
     own: {
       'history.jsonl': jsonl(
@@ -525,7 +525,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'Δ may be longer than 2^53 ns',
     command: 'stale FILE',
     exit: 0,
-    expected: /Δ = /,
+    expected: /Δ-atomicity: .*\d/,
     shared: ['isolation/stale-half-a-year.csv'],
     own: csv(
       'process,f,value,start_s,end_s',

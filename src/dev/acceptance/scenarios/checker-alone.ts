@@ -31,8 +31,8 @@ export const checkerAlone: Scenario = {
     must(output.includes('false'), `the example printed ${output}`);
     log(`the README's example printed: ${output.trimEnd()}`);
 
-    // `npm test` has run these tests, so the short form only loads them to check their imports.
-    const chosen = isShort ? ['--testNamePattern', 'README'] : [];
+    // `npm test` has run these tests, so the short form loads all files but runs few tests.
+    const chosen = isShort ? ['--testNamePattern', 'a failed write'] : [];
     const tested = await run('vitest', ['run', '--no-isolate', '--test-timeout=600000', ...chosen]);
     const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(COLOUR, ''))?.[1];
     must(count !== undefined && Number(count) > 0, `no test ran: ${tested}`);

@@ -164,6 +164,6 @@ function checkOnlyGateFails(
   const others = names.filter((name) => !gate.test(name));
   must(names.length > 0 && others.length === 0, `${about}: ${JSON.stringify(gateFailures)}`);
   const [{ sentence: message }] = gateFailures;
-  must(/^expected .+: .+/.test(message), `${about} prints no remedy: ${message}`);
+  must(/\bexpected .+: .+/.test(message), `${about} prints no remedy: ${message}`);
   return `${names.join(', ')}: ${message}`;
 }
